@@ -91,6 +91,7 @@ CASES = {
     Cause.PORT_MOVES: app(f"{THREE} --failure update", HOST_PORT),
     Cause.SHARED_STORAGE: app(f"{ONE} --failure storage", ON_NFS),
     Cause.CLEAN_EXIT: app(f"{ONE} --failure clean-exit", on(restart_policy={"condition": "on-failure"})),
+    Cause.JOB_REPEATS: app(f"{ONE} --failure update", {"x-sim": {"role": "job"}}),
     Cause.NO_HEALTHCHECK: app(f"{ONE} --failure unhealthy", PUBLIC),
     Cause.EMPTY_VOLUME: app(f"{THREE} --failure update", POSTGRES),
     Cause.SPLIT_DATA: Case(

@@ -44,7 +44,7 @@ _FIRST_KINDS = (
     "clean-exit", "storage",
 )  # fmt: skip
 #: The causes that were known before baselines listed them.
-_LATER_CAUSES = (Cause.NO_ROUTE, Cause.SPLIT_DATA, Cause.ALREADY_BROKEN, Cause.ROLLED_BACK)
+_LATER_CAUSES = (Cause.NO_ROUTE, Cause.SPLIT_DATA, Cause.ALREADY_BROKEN, Cause.ROLLED_BACK, Cause.JOB_REPEATS)
 _FIRST_CAUSES = tuple(cause for cause in Cause if cause not in _LATER_CAUSES)
 
 
@@ -88,7 +88,7 @@ class Baseline(NamedTuple):
 
     def not_tried_in(self, report: Report) -> list[str]:
         """Return the failure cases that the baseline loses if it is replaced by the report."""
-        tried = {row.failure.name for row in report.largest.survey.rows}
+        tried = {name for row in report.largest.survey.rows for name in (row.failure.name, row.failure.prefix)}
         return [name for name in self.failures if name not in tried]
 
 
@@ -241,6 +241,8 @@ def _compare_symptoms(report: Report, baseline: Baseline, damages: Damages, outa
             symptom.baseline = "new"
         else:
             symptom.baseline = "worse" if current[key].is_worse_than(previous) else "unchanged"
+        if baseline.fail_on is None and symptom.baseline != "unchanged" and _was_judged_otherwise(symptom):
+            symptom.baseline, symptom.fails, symptom.is_unknown_to_baseline = "", False, True
         symptom.fails = symptom.fails and symptom.baseline != "unchanged"
     for symptom_key, symptom in survey.symptoms.items():
         known = compared.symptoms.get(symptom_key) if symptom.problem.cause in baseline.causes else None
@@ -249,6 +251,16 @@ def _compare_symptoms(report: Report, baseline: Baseline, damages: Damages, outa
         else:
             symptom.fails, symptom.is_unknown_to_baseline = False, True
     survey.pass_unless_failing(baseline.kinds)
+
+
+def _was_judged_otherwise(symptom: Symptom) -> bool:
+    """Return whether an earlier version, which broke all images at once, can have had another cause or time for it."""
+    is_new = symptom.baseline == "new"
+    if is_new and symptom.problem.cause is Cause.NO_ROLLBACK:
+        return False  # this shows in either kind of release
+    failures = symptom.failures if is_new else [symptom.trial.failure]
+    is_split = all(":" in name and kind_of(name).group is FailureGroup.RELEASE for name in failures)
+    return is_split or symptom.is_out_of_reach
 
 
 def _not_compared(report: Report, baseline: Baseline) -> Iterator[str]:

@@ -63,7 +63,8 @@ class Bench:
         for kind, seed in ((kind, seed) for kind in sorted(kinds) for seed in seeds if kind):
             own = (row for row in self.before.rows if row.failure.prefix == kind)
             known = [FailureTrials(row.failure, [t for t in row.trials if t.seed == seed]) for row in own]
-            is_partial = self.surveyor.policy.all_kinds_decide and kind_of(kind).subject  # the user named a node
+            # The user may have named a node or a service.
+            is_partial = self.surveyor.policy.all_kinds_decide and any(row.failure.subject for row in known)
             if is_partial or not known or not known[0].trials:
                 if (kind, seed) not in self._unfixed:
                     self._unfixed[kind, seed] = self.survey([], {kind}, [seed]).rows

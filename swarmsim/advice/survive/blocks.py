@@ -128,6 +128,8 @@ def _is_minor(report: Report, symptom: Symptom) -> bool:
     (cause, service), problem = symptom.key, symptom.problem
     if SurveyFinding(cause, [symptom]).is_generic or cause in (*UNAVOIDABLE_CAUSES, *CHOSEN_CAUSES):
         return True
+    if symptom.follows_a_release:
+        return True
     if cause is Cause.TWO_WRITERS and symptom.harm(report.survey.scenario) is Harm.REPLACEABLE_DATA:
         return True
     if problem.doubt and kind_of(symptom.trial.failure).affects_exit_code:

@@ -1,7 +1,8 @@
 """Finds the cause of each service's outage or data loss in one run, from its spec, the failure and the trace.
 
 An `Impact` is the measured effect on a service, and a *role* is the inferred kind of service. A *release* failure
-deploys a broken image. A *member* is one instance of a clustered application, such as etcd.
+deploys a broken image, to all services or to one. A *member* is one instance of a clustered application,
+such as etcd.
 
 An outage that ends is no finding if it is shorter than `--within`, which does not apply to `power`. Without that
 option, being degraded for a while is no finding, nor is being down in `majority` or `power`, unless a long restart
@@ -172,7 +173,7 @@ class _Diagnosis:
             matters = impact.down > 0 or waits_to_restart
         if not matters:
             return []
-        if self.is_release or not self._unavailable_dependency(facts.name):
+        if self._gets_bad_image(facts.name) or not self._unavailable_dependency(facts.name):
             return [self._temporary_cause(facts, impact, too_long)]
         causes: list[Cause | None] = []
         if too_long or not self.kind.is_unavoidable:
@@ -180,6 +181,9 @@ class _Diagnosis:
         if self._lost_its_only_task(facts):
             causes.append(self._temporary_cause(facts, impact, too_long))
         return causes
+
+    def _gets_bad_image(self, name: str) -> bool:
+        return self.is_release and self.failure.partition(":")[2] in ("", self.scenario.stack.short_name(name))
 
     def _is_too_long(self, impact: Impact) -> bool:
         if self.within is None or self.kind.stops_all_nodes:
@@ -229,19 +233,27 @@ class _Diagnosis:
         failing = (r.event for r in self.history.trace.of(ContainerFailing) if r.at >= first_action_at)
         return group_pairs((e.service, e.needs) for e in failing)
 
+    @cached_property
+    def _failed_nodes(self) -> set[str]:
+        return {node for nodes in self.history.entries.affected_nodes.values() for node in nodes}
+
     def _unavailable_dependency(self, name: str) -> str:
-        """Return a service that this one needs and that was down, or "" if there is none."""
-        dependencies = self._failure_reasons.get(name, ())
-        return next((needed for needed in dependencies if self.impacts.get(needed, Impact()).down), "")
+        """Return a service that this one needs and that was down or out of its reach, or "" if there is none."""
+        down = [needed for needed in self._failure_reasons.get(name, ()) if self.impacts.get(needed, Impact()).down]
+        if down:
+            return max(down, key=lambda needed: self.impacts[needed].is_permanent)
+        # The last replica that served lost its route, on a node that had not failed itself.
+        starts = {since for since, _ in self.impacts[name].down_periods}
+        last = (r.event for r in self.history.trace.of(ContainerFailing) if r.at in starts)
+        return next((e.needs for e in last if e.service == name and e.needs and e.node not in self._failed_nodes), "")
 
     def _lost_its_only_task(self, facts: ServiceFacts) -> bool:
         """Return whether the failure would have taken the service down even if its dependencies had stayed up."""
-        failed_nodes = {node for nodes in self.history.entries.affected_nodes.values() for node in nodes}
         tasks = self.history.services.by_name[facts.name].tasks
         nodes = {times[0].node for task, times in self.history.services.served.items() if task in tasks}
         if self.is_update:
             return facts.replicas == 1 and facts.update.order is UpdateOrder.STOP_FIRST
-        return facts.replicas == 1 and not failed_nodes.isdisjoint(nodes)
+        return facts.replicas == 1 and not self._failed_nodes.isdisjoint(nodes)
 
     def _permanent_cause(self, facts: ServiceFacts, impact: Impact) -> Cause:
         """Return the reason why the service or its update never returns to normal."""
@@ -252,8 +264,10 @@ class _Diagnosis:
             return Cause.NO_ADDRESS
         if impact.stuck:
             return Cause.UPDATE_STUCK
-        if self.is_release:
+        if self._gets_bad_image(facts.name):
             return self._release_cause(facts)
+        if self.is_release and self.impacts.get(self._unavailable_dependency(facts.name), Impact()).is_permanent:
+            return Cause.DEPENDENCY
         return self._missing_replica_cause(facts, impact, reasons)
 
     def _missing_replica_cause(self, facts: ServiceFacts, impact: Impact, reasons: set[Reason]) -> Cause:
@@ -297,7 +311,7 @@ class _Diagnosis:
     def _temporary_cause(self, facts: ServiceFacts, impact: Impact, too_long: bool) -> Cause | None:
         """Return the reason why the service was briefly down, or degraded for too long. Return None if unavoidable."""
         assert not impact.is_permanent, f"{facts.name} does not return to normal: {impact}"
-        if self.is_release:
+        if self._gets_bad_image(facts.name):
             return Cause.SLOW_ROLLBACK
         if self.kind.removes_storage:
             return Cause.SHARED_STORAGE if remote_mounts(facts.container) else None
@@ -509,6 +523,11 @@ class _Diagnosis:
             if flaw := second_instance(facts):
                 severe = not flaw.doubt
                 yield ServiceProblem(Cause.TWO_INSTANCES, name, flaw.effect, (), severe, flaw.reason, doubt=flaw.doubt)
+            is_restarted = facts.restart.condition is RestartCondition.ANY and (facts.restart.delay or 0) < LONG_DELAY
+            if self.roles[name].role is WorkloadRole.JOB and is_restarted and not facts.is_job:
+                effect = Predicate("is a job, but is", "are jobs, but are", "restarted forever")
+                advice = "set `condition: none` in `restart_policy`, or `on-failure` to retry a run that fails"
+                yield ServiceProblem.stating(Cause.JOB_REPEATS, name, effect, advice=advice)
             for cause, copies in database_copies(facts):
                 problem = _from_flaw(cause, name, copies)._replace(subject="replicas")
                 yield problem._replace(keys="deploy.replicas" if facts.replicas else "deploy.mode")

@@ -22,6 +22,7 @@ from swarmsim.scenario.survival.failure_cases import (
     default_cases,
     kind_of,
     names_nodes,
+    one_release_at_a_time,
 )
 from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, guess_shape, one_node_options
 from .bench import Bench
@@ -39,7 +40,9 @@ FEW_SERVICES = 5
 
 
 def select_failures(names: Sequence[str], scenario: Scenario, placement: Placement) -> list[FailureCase]:
-    return cases_by_name(scenario, names) if names else default_cases(scenario, placement)
+    if names:
+        return one_release_at_a_time(scenario, cases_by_name(scenario, names))
+    return default_cases(scenario, placement)
 
 
 class Examination:

@@ -20,7 +20,7 @@ from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.variables import Variables
 from swarmsim.scenario.run_spec import RunSpec
-from swarmsim.scenario.survival.failure_cases import FailureCase, Placement, kind_of
+from swarmsim.scenario.survival.failure_cases import FailureCase, FailureGroup, Placement, kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.variable_mask import VariableMask
@@ -58,6 +58,17 @@ class Symptom:
         """The effect of the worst failure on the service."""
         return self.trial.impacts.get(self.problem.service, Impact())
 
+    @property
+    def is_out_of_reach(self) -> bool:
+        """Whether the service lacked one that it needs, although that one was not down."""
+        needed = self.trial.impacts.get(self.problem.subject, Impact())
+        return self.problem.cause is Cause.DEPENDENCY and not needed.down
+
+    @property
+    def follows_a_release(self) -> bool:
+        """Whether it only repeats the finding about the bad release of a service that this one needs."""
+        return self.problem.cause is Cause.DEPENDENCY and kind_of(self.trial.failure).group is FailureGroup.RELEASE
+
     def harm(self, scenario: Scenario) -> Harm:
         is_lasting = self.problem.severe and kind_of(self.trial.failure).affects_exit_code
         return harm_of(scenario, self.problem.cause, [self.problem.service], is_lasting)
@@ -68,7 +79,7 @@ class Symptom:
 
         Failures that decide the exit code outrank the compound ones, which only make an outage longer.
         """
-        decides = kind_of(self.trial.failure).affects_exit_code
+        decides = kind_of(self.trial.failure).affects_exit_code and not self.follows_a_release
         severity = self.problem.is_error, self.problem.severe, *self.problem.weight
         return self.problem in self.trial.failing, decides, severity
 

@@ -228,7 +228,7 @@ def _remedy(report: Report, remedy: Remedy) -> dict[str, Any]:
     return {
         "changes": changes,
         "costs": with_costs(Fix(""), [remedy], report.survey.scenario, hide).costs_as_json(),
-        "written": remedy.is_written and bool(remedy.after),
+        "written": report.repair.writes(remedy),
         "before": remedy.before,
         "after": remedy.after or None,
         "removes": remedy.removes,

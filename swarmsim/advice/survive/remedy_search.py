@@ -98,8 +98,9 @@ class RemedySearch:
         roots: list[ServiceProblem] = []
         if symptom.problem.cause is Cause.DEPENDENCY:
             for (cause, service), other in self.bench.before.symptoms.items():
-                is_outage = cause.category is Category.OUTAGE and symptom.trial.failure in other.failures
-                if service == symptom.problem.subject and is_outage and other.key not in seen:
+                is_outage = cause.category in (Category.OUTAGE, Category.RELEASE)
+                is_root = service == symptom.problem.subject and symptom.trial.failure in other.failures
+                if is_root and is_outage and other.key not in seen:
                     roots += self._root_causes(other, (*seen, symptom.key))
         return [*roots, symptom.problem]
 

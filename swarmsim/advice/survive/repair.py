@@ -40,6 +40,14 @@ class Repair:
     deploy: str = ""  # a sentence on what deploying the override restarts; set together with `after`
     error: str = ""  # why the fixes could not be tested
 
+    def writes(self, remedy: Remedy) -> bool:
+        """Return whether the override has the remedy's changes. Without an override, return whether it could."""
+        if self.after is None:
+            return remedy.is_written and bool(remedy.after)
+        # A fix that is unsafe alone can be safe together with the others, and the reverse.
+        written = [setting for fix in self.written for setting in fix.settings]
+        return all(fix.settings and all(setting in written for setting in fix.settings) for fix in remedy.fixes)
+
 
 class OverrideSearch:
     """The search on `bench`. It starts from the fixes in `first`, and never applies those in `rejected`.
@@ -178,7 +186,7 @@ class OverrideSearch:
                     break
         if any(fix.cause is Cause.NO_ROLLBACK and fix.identity in new for fix in self.applied):
             # `monitor` matters once rollbacks are on.
-            kinds |= {row.failure.name for row in self.unfixed.rows} & {"late-crash"}
+            kinds |= {row.failure.prefix for row in self.unfixed.rows} & {"late-crash"}
         if kinds:  # a fix for one service also helps those that need it
             kinds |= {symptom.kind for (cause, _), symptom in self.latest.symptoms.items() if cause is Cause.DEPENDENCY}
         return kinds

@@ -119,7 +119,10 @@ def _when(symptom: Symptom, count: int) -> str:
     node, failure = "a node", symptom.trial.failure
     if symptom.problem.cause in _ON_ITS_NODE:
         node = "their node" if count > 1 else "its node"
-    return _WHEN.get(symptom.kind, "in {failure}").format(node=node, subject=failure.partition(":")[2], failure=failure)
+    when, subject = _WHEN.get(symptom.kind, "in {failure}"), failure.partition(":")[2]
+    if subject and symptom.problem.cause.category is Category.OUTAGE:  # the image is that of another service
+        when = when.replace("an image", "an image of {subject}")
+    return when.format(node=node, subject=subject, failure=failure)
 
 
 def _other_effect(symptom: Symptom, time: Callable[[Micros], str]) -> Predicate:
@@ -177,6 +180,8 @@ def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
     wording = WORDINGS[cause]
     if cause is Cause.PINNED and report.facts(service).seems_to_share_its_data:
         wording = WORDINGS[Cause.ONE_NODE]
+    if symptom.is_out_of_reach:
+        wording = wording._replace(reason="It needs {needed}, which runs but cannot be reached.")
     nodes = [host.name for host in report.facts(service).eligible] if service else []
     out = [wording.reason.format(node=join_and(nodes), needed=report.short_name(problem.subject))]
 

@@ -152,6 +152,11 @@ WORDINGS = {
         "With on-failure, Swarm replaces only containers that exit with an error.",
         "Set `condition: any`, unless the service is meant to finish.",
     ),
+    Cause.JOB_REPEATS: Wording(
+        _RESTARTS,
+        "With `condition: any`, which is the default, Swarm starts a task again after every exit.",
+        "Set `condition: none`, or `on-failure` to retry a run that fails.",
+    ),
     Cause.NO_HEALTHCHECK: Wording(
         "healthcheck",
         "The file has no health check, so a container that does not answer still counts as running. "

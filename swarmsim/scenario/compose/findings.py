@@ -63,6 +63,7 @@ class Cause(StrEnum):
     PORT_MOVES = "port-moves", Category.OUTAGE, "a host-mode port changes its address"
     SHARED_STORAGE = "shared-storage", Category.OUTAGE, "down while its shared storage is away"
     CLEAN_EXIT = "clean-exit", Category.OUTAGE, "on-failure does not restart after exit code 0"
+    JOB_REPEATS = "job-repeats", Category.OUTAGE, "a job is restarted forever"
     NO_HEALTHCHECK = "no-healthcheck", Category.OUTAGE, "no health check in the file"
     DATA_MOVED = "data-moved", Category.DATA, "the data is in another place than in the baseline"
     EMPTY_VOLUME = "empty-volume", Category.DATA, "a new task starts empty"

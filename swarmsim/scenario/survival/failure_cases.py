@@ -72,7 +72,7 @@ class FailureCase(NamedTuple):
 
     @property
     def subject(self) -> str:
-        """The node or zone in the name, such as `w1` in `gone:w1`; "" if there is none."""
+        """The node, zone or service in the name, such as `w1` in `gone:w1`; "" if there is none."""
         return self.name.partition(":")[2]
 
 
@@ -154,8 +154,8 @@ def time_of_jobs(services: Iterable[ServiceSpec]) -> Micros:
 
 
 def names_nodes(failures: Sequence[str]) -> bool:
-    """Return whether any of these values of `--failure` has a subject, or needs several nodes."""
-    return any(":" in name or kind_of(name).needs_other_nodes for name in failures)
+    """Return whether any of these values of `--failure` names a node or zone, or needs several nodes."""
+    return any((":" in name and kind_of(name).subject) or kind_of(name).needs_other_nodes for name in failures)
 
 
 def check_starting_state(scenario: Scenario) -> None:
@@ -377,6 +377,27 @@ def _new_images(
         yield FailureCase(name, description, tuple(entries))
 
 
+def one_release_at_a_time(scenario: Scenario, cases: Iterable[FailureCase]) -> list[FailureCase]:
+    """Split each bad release in which one service needs another, so that neither is blamed for the other's image."""
+    split: dict[str, FailureCase] = {}
+    for case in cases:
+        parts = _releases_by_service(scenario, case)
+        needs = (needed for name in parts for needed, _ in scenario.services[name].task.container.behaviour.needs)
+        split |= {each.name: each for each in (parts.values() if any(name in parts for name in needs) else [case])}
+    return list(split.values())
+
+
+def _releases_by_service(scenario: Scenario, case: FailureCase) -> dict[str, FailureCase]:
+    """Return the parts of a bad release of all services, such as `broken-image:db`. Other cases have none."""
+    if kind_of(case.name).group is not FailureGroup.RELEASE or case.subject:
+        return {}
+    parts = {}
+    for entry in case.entries:
+        name = scenario.stack.short_name(entry["update"])
+        parts[entry["update"]] = FailureCase(f"{case.name}:{name}", f"{name}: {case.description}", (entry,))
+    return parts
+
+
 def _redeploy(scenario: Scenario) -> Iterator[FailureCase]:
     stack = scenario.data.get("stack")
     if isinstance(stack, dict):
@@ -530,7 +551,8 @@ def default_cases(scenario: Scenario, placement: Placement | None = None) -> lis
     policies = (spec.task.restart for spec in scenario.services.values())
     if not any(policy and policy.condition is RestartCondition.ON_FAILURE for policy in policies):
         sample["clean-exit"] = frozenset()  # skip this kind, which would only repeat `oom`
-    return [case for case in _all_cases(scenario) if case.prefix not in sample or case.subject in sample[case.prefix]]
+    cases = [case for case in _all_cases(scenario) if case.prefix not in sample or case.subject in sample[case.prefix]]
+    return one_release_at_a_time(scenario, cases)
 
 
 def _rank_nodes(scenario: Scenario, placement: Placement | None) -> tuple[list[str], list[str]]:
@@ -564,12 +586,14 @@ def _all_cases(scenario: Scenario) -> list[FailureCase]:
 def cases_by_name(scenario: Scenario, names: Sequence[str]) -> list[FailureCase]:
     """Return the named cases. A name is a case (`gone:w1`) or a kind (`gone`); others raise `SwarmsimError`."""
     known = _all_cases(scenario)
+    parts = [part for case in known for part in _releases_by_service(scenario, case).values()]
     selected: list[FailureCase] = []
     for name in names:
         matches = [case for case in known if name in (case.name, case.prefix)]
+        matches += [part for part in parts if part.name == name]
         if not matches:
             kinds = format_names(list(dict.fromkeys(case.prefix for case in known)))
-            hint = suggest(name, [case.name for case in known], f"there are {kinds}")
+            hint = suggest(name, [case.name for case in (*known, *parts)], f"there are {kinds}")
             if name == "storage":
                 hint = "it has no shared storage; declare a mounted file server with x-sim: {shared: PATH}"
             raise SwarmsimError(f"--failure: there is no failure `{name}` of this stack; {hint}")

@@ -19,6 +19,7 @@ from swarmsim.api.specs import (
     Placement,
     Replicated,
     ReplicatedJob,
+    RestartCondition,
     RestartPolicy,
     UpdateConfig,
     UpdateOrder,
@@ -232,6 +233,16 @@ class ServiceFacts:
     @property
     def has_ports(self) -> bool:
         return bool(self.spec.endpoint and self.spec.endpoint.ports)
+
+    @property
+    def has_sign_of_a_server(self) -> bool:
+        """True for several replicas or a health check. Neither is proof: a one-off task can have them too."""
+        return (self.replicas or 0) > 1 or self.has_healthcheck
+
+    @property
+    def port_is_proof(self) -> bool:
+        """Whether a port or route would show that it keeps running. A policy that lets it end needs a second sign."""
+        return self.restart.condition is RestartCondition.ANY or self.has_sign_of_a_server
 
     @property
     def has_host_port(self) -> bool:

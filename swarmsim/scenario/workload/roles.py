@@ -354,12 +354,22 @@ class _Evidence(ServiceFacts):
 
     @property
     def keeps_running(self) -> bool:
-        """True if it is known to be a server. A health check is no evidence, because a script can inherit one."""
-        if self._serves or self.declared not in (None, WorkloadRole.JOB, WorkloadRole.UNKNOWN):
+        """True if it is known to be a server."""
+        if self.declared not in (None, WorkloadRole.JOB, WorkloadRole.UNKNOWN):
+            return True
+        if (self._serves and self.port_is_proof) or (self._asks_for_every_restart and self.has_sign_of_a_server):
             return True
         is_known = self._store_of_image or self.known.repository or self.embeds_database
         is_known = is_known or _SERVER_IMAGE.fullmatch(self.image)
         return bool((is_known and self._runs_own_server) or _SERVER_PROGRAM.match(self.command))
+
+    @property
+    def _asks_for_every_restart(self) -> bool:
+        """True if the file itself says `condition: any` or `restart: always`, and nothing suggests a schedule."""
+        policy, keys = self._deploy_keys.get("restart_policy"), origin.service_keys(self.stack, self.name)
+        is_written = policy.get("condition") == "any" if policy else keys.get("restart") in ("always", "unless-stopped")
+        is_job = self.job_reason or self.declared is WorkloadRole.JOB
+        return is_written and not is_job and (self.restart.delay or 0) < LONG_DELAY
 
     def _is_standby_of(self, other: _Evidence) -> bool:
         is_named = _STANDBY.search(self.short_name) and not _STANDBY.search(other.short_name)

@@ -91,7 +91,7 @@ def test_a_stale_writer_gets_no_fix_that_leaves_it_in_place(survive: Survive) ->
 
 
 def test_one_line_finding_counts_its_manual_fixes(survive: Survive) -> None:
-    stack = {"a": {"restart": "on-failure", "ports": ["80:80"]}, "b": {"restart": "on-failure"}}
+    stack = {"a": {"restart": "on-failure", "image": "nginx"}, "b": {"restart": "on-failure"}}
 
     assert re.findall(r"((?:manual )?fix) for", survive(stack, f"{SMALL} --failure clean-exit").text) == [
         "fix",

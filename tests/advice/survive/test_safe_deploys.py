@@ -69,7 +69,8 @@ def test_a_service_that_any_override_would_harm_is_not_named(survive: Survive, k
 
 
 def test_a_change_for_a_note_is_explained_although_the_note_is_hidden(survive: Survive) -> None:
-    output = survive({"web": {"ports": ["80:80"]} | ON_FAILURE}, "--managers 1 --workers 1 --fix fix.yml")
+    web = {"image": "nginx", "ports": ["80:80"]} | ON_FAILURE
+    output = survive({"web": web}, "--managers 1 --workers 1 --fix fix.yml")
     assert "[clean-exit]:" not in output.text
     assert "also written: condition: any for web" in output.text
 
@@ -129,3 +130,13 @@ def test_deploying_any_override_harms_no_data_loses_no_quorum_and_finishes(
         assert [f for f in plan_of_the_override(nodes)["findings"] if f["level"] == "error"] == []
     else:
         assert not output.data["comes_up"]
+
+
+def test_the_json_calls_a_fix_written_if_it_is_safe_only_with_the_others(survive: Survive) -> None:
+    app = {"ports": ["80:80"], "volumes": ["store:/app/data"], "x-sim": {"role": "stateful"}} | ON_FAILURE
+
+    output = survive({"app": app}, "--managers 3 --workers 1 --failure clean-exit --failure gone --fix fix.yml")
+
+    (fix,) = output.findings["clean-exit", "app"]["fixes"]
+    assert "condition: any" in Path("fix.yml").read_text()
+    assert (fix["after"], fix["written"]) == (None, True)

@@ -131,3 +131,57 @@ def test_no_rollback_is_written_for_a_service_with_data(
 )
 def test_no_grace_period_is_written_that_causes_two_writers(keys: dict[str, Any], stop: str, is_written: bool) -> None:
     assert first_fix(Cause.KILLED, {**keys, "x-sim": {"stop": stop}}).is_written == is_written
+
+
+PORT, ROUTE = {"ports": ["80:80"]}, {"labels": {"traefik.http.routers.app.rule": "Host(`example.com`)"}}
+CHECK = {"healthcheck": {"test": ["CMD", "probe"]}}
+
+
+def restarting(condition: str, replicas: int = 1, delay: str = "5s", **deploy: Any) -> dict[str, Any]:
+    return {"deploy": {"replicas": replicas, "restart_policy": {"condition": condition, "delay": delay}, **deploy}}
+
+
+@pytest.mark.parametrize(
+    ("service", "is_written"),
+    [
+        (PORT | restarting("on-failure") | {"image": "certbot/certbot", "command": "certonly"}, False),
+        (PORT | restarting("none"), False),
+        (PORT | {"restart": "on-failure"}, False),
+        (restarting("on-failure", **ROUTE), False),
+        (PORT | restarting("on-failure", 2), True),
+        (PORT | restarting("on-failure") | CHECK, True),
+        (restarting("on-failure", 2) | CHECK, False),
+        (restarting("on-failure") | STATELESS, True),
+        (restarting("on-failure") | {"image": "nginx"}, True),
+        (restarting("any", 8), True),
+        (restarting("any") | CHECK, True),
+        ({"restart": "always"} | CHECK, True),
+        (restarting("any"), False),
+        ({"deploy": {"replicas": 8}} | CHECK, False),
+        (restarting("any", 8, delay="1h"), False),
+        (restarting("any", 8, labels={"swarm.cronjob.enable": "true"}), False),
+    ],
+)
+def test_the_restart_policy_counts_for_whether_a_service_keeps_running(
+    service: dict[str, Any], is_written: bool
+) -> None:
+    assert first_fix(Cause.NO_ROLLBACK, service).is_written == is_written
+
+
+def test_a_one_off_task_with_a_port_is_not_made_to_restart() -> None:
+    assert not first_fix(Cause.CLEAN_EXIT, PORT | restarting("on-failure")).is_written
+    assert not first_fix(Cause.RESTART_POLICY, PORT | restarting("on-failure")).is_written
+
+
+@pytest.mark.parametrize(
+    ("policy", "is_reported"), [({}, True), ({"condition": "none"}, False), ({"delay": "24h"}, False)]
+)
+@pytest.mark.usefixtures("without_fixes")
+def test_a_job_that_is_restarted_forever_is_reported(
+    survive: Survive, policy: dict[str, str], is_reported: bool
+) -> None:
+    job = {"deploy": {"labels": {"swarm.cronjob.enable": "true"}, "restart_policy": policy}}
+
+    out = survive({"report": job}, "--managers 1 --workers 0 --failure update")
+
+    assert (out.code, ("job-repeats", "report") in out.findings) == (0, is_reported)

@@ -22,6 +22,7 @@ _SERVICE_FIXES: dict[Cause, Callable[[ServiceFixer], Iterator[Candidate]]] = {
     Cause.START_PERIOD: restarts.start_period,
     Cause.PEERS: restarts.peers,
     Cause.CLEAN_EXIT: restarts.clean_exit,
+    Cause.JOB_REPEATS: ServiceFixer.own_advice,
     Cause.PORT_MOVES: replicas.port_moves,
     Cause.SHARED_STORAGE: replicas.shared_storage,
     Cause.NO_START: restarts.no_start,

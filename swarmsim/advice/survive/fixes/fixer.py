@@ -68,7 +68,7 @@ class ServiceFixer:
     @property
     def keeps_running(self) -> bool:
         """True if the service is known to be a server. Otherwise, a fix that would harm a one-off task is manual."""
-        return self.role.keeps_running or any(routes_of(self.original.spec))
+        return self.role.keeps_running or (any(routes_of(self.original.spec)) and self.original.port_is_proof)
 
     def if_it_keeps_running(self, fix: Candidate) -> Candidate:
         conditions = filter(None, ("it is not a one-off task", fix.confirm))
