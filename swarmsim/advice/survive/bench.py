@@ -149,7 +149,7 @@ def _is_worse(symptom: Symptom, before: Sequence[Trial]) -> bool:
     impact = symptom.trial.impacts.get(service)
     if impact is None or not is_timed(cause):
         return True
-    trials = (trial for trial in before if kind_of(trial.failure).prefix == symptom.kind)
+    trials = (trial for trial in before if symptom.is_measured_by(trial.failure))
     return all(impact.rank > trial.impacts.get(service, Impact()).rank for trial in trials)
 
 

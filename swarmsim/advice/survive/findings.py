@@ -69,6 +69,12 @@ class Symptom:
         """Whether it only repeats the finding about the bad release of a service that this one needs."""
         return self.problem.cause is Cause.DEPENDENCY and kind_of(self.trial.failure).group is FailureGroup.RELEASE
 
+    def is_measured_by(self, failure: str) -> bool:
+        """Return whether a failure is like its worst one. A fix can move a task to any node, but not a release."""
+        if kind_of(failure).group is FailureGroup.RELEASE:
+            return failure == self.trial.failure
+        return kind_of(failure).prefix == self.kind
+
     def harm(self, scenario: Scenario) -> Harm:
         is_lasting = self.problem.severe and kind_of(self.trial.failure).affects_exit_code
         return harm_of(scenario, self.problem.cause, [self.problem.service], is_lasting)

@@ -9,7 +9,6 @@ from typing import NamedTuple
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import Category, Cause
-from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.text import format_length, join_and
 from .findings import Survey, Symptom
 from .fixes import Candidate
@@ -60,9 +59,9 @@ class Remedy(NamedTuple):
 def measure_remedy(fixes: tuple[Candidate, ...], symptom: Symptom, survey: Survey) -> Remedy:
     """Measure the fixes' effect on a symptom, using a survey that repeated the kind of its worst failure."""
     before, (cause, service) = symptom.problem.effect, symptom.key
-    trials = [trial for trial in survey.trials if kind_of(trial.failure).prefix == symptom.kind]
+    trials = [trial for trial in survey.trials if symptom.is_measured_by(trial.failure)]
     all_judged = bool(trials) and all(trial.is_judged for trial in trials)
-    rows = [row for row in survey.rows if row.failure.prefix == symptom.kind]
+    rows = [row for row in survey.rows if symptom.is_measured_by(row.failure.name)]
     remaining = Survey(survey.scenario, survey.start, survey.ready_after, rows).symptoms.get(symptom.key)
     if remaining is None and cause in _RESOLVED_TEXTS:
         remaining = survey.symptoms.get(symptom.key)
@@ -136,7 +135,7 @@ def may_be_luck(remedy: Remedy, symptom: Symptom) -> bool:
 def mean_time_down(survey: Survey, symptom: Symptom) -> float:
     """Return the mean over the seeds of the service's longest time down in the symptom's kind of failure."""
     by_seed: dict[int, float] = {}
-    for trial in (trial for trial in survey.trials if kind_of(trial.failure).prefix == symptom.kind):
+    for trial in (trial for trial in survey.trials if symptom.is_measured_by(trial.failure)):
         impact = trial.impacts.get(symptom.problem.service, Impact())
         by_seed[trial.seed] = max(by_seed.get(trial.seed, 0), float("inf") if impact.ends_down else impact.down)
     return statistics.mean(by_seed.values()) if by_seed else float("inf")

@@ -96,3 +96,10 @@ def test_a_baseline_that_broke_all_images_at_once_fails_only_a_lost_rollback(
 
     assert ("dependency", "app") in out.findings
     assert out.code == code
+
+
+def test_a_rollback_is_written_although_a_needed_service_has_none(survive: Survive) -> None:
+    out = survive({"app": app({"db": "fail"}), "db": {}}, f"{NODES} --failure missing-image --fix fix.yml")
+
+    (fix,) = out.findings["no-rollback", "app"]["fixes"]
+    assert (fix["changes"][0]["change"], fix["written"], fix["removes"]) == ("failure_action: rollback", True, True)
