@@ -55,6 +55,7 @@ def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
         "note": verdict.note,
         "exceeded_at": verdict.exceeded_at,
         "is_cut_short": verdict.is_cut_short,
+        "counted": verdict.counted,
     }
 
 
@@ -85,6 +86,7 @@ def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
         note=str(data.get("note", "")),
         exceeded_at=None if data.get("exceeded_at") is None else int(data["exceeded_at"]),
         is_cut_short=bool(data.get("is_cut_short")),
+        counted=tuple(map(int, data.get("counted", ()))),
     )
 
 

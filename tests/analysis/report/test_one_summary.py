@@ -62,7 +62,7 @@ def test_the_figure_and_the_page_have_the_numbers_of_the_json(timeline: list[Any
     in_figure = LABEL.findall("\n".join(text.get_text() for axes in figure.axes for text in axes.texts))
     assert bool(in_figure) == bool(data["outages"])
     assert [label for label in in_figure if not is_one_of(label, data["outages"])] == []
-    rows = "".join(text.get_text() for axes in figure.axes for text in axes.texts)
+    rows = "".join(text.get_text() for part in (figure, *figure.axes) for text in part.texts)
     for failure in data["failures"]:
         assert failure["state"] != "FAIL" or without_spaces(failure["headline"]) in without_spaces(rows)
         for text in (failure["headline"], *failure["sentences"]):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import fcntl
+import gc
 import re
 import threading
 from collections.abc import Callable, Iterator
@@ -188,6 +189,7 @@ def test_a_lab_needs_no_other_host_and_has_the_verdicts_of_the_command_line(
     steps: Callable[[Page], None], address: str, started: Browser, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
+    gc.collect()  # or collecting the garbage of earlier tests can use up a solution's time limit
     requested: list[str] = []
     with tab(started, "about:blank") as page:
         page.context.on("request", lambda request: requested.append(request.url))

@@ -173,7 +173,7 @@ MISTAKES = {
     "raft: {tick: 0s}": (
         "3: `tick`: `0s` is not a valid tick; write a duration such as 1s, or clock for timers without ticks"
     ),
-    "raft: {rules: etcd}": "3: `rules`: `etcd` is not a valid value; write swarmkit, paper or refloated",
+    "raft: {rules: etcd}": "3: `rules`: `etcd` is not a valid value; write swarmkit, paper, refloated or textbook",
     "raft: {pre_vote: yes}": "3: `pre_vote`: `yes` is not a boolean; write true or false",
     "raft: {tik: 1s}": "3: unknown key `tik` in `raft` of `cluster`; did you mean `tick`?",
     "raft: {behind: 3}": "3: `behind`: `3` must map managers to their number of missing entries; write {m2: 1}",
