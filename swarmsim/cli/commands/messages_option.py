@@ -47,10 +47,11 @@ class MessagesOption:
 
     def diagram(self, result: Result) -> tuple[Diagram, list[str]]:
         """Return the diagram, and the lines that the report prints about it."""
+        from swarmsim.analysis.checks import ScenarioBinding
         from swarmsim.analysis.plots.sequence_rows import Diagram
         from swarmsim.runner.messages.choice import diagram_of
 
-        start = None if self.at is None else _time_of(self.at, result)
+        start = ScenarioBinding(result.scenario, result.history).resolve_time(self.at, missing=[])
         end = None if start is None or self.length is None else start + self.length
         if self.at is not None and start is None:
             diagram = Diagram(f"Messages from {self.at}", [], [], f"`{self.at.anchor}` did not occur in this run.")
@@ -61,18 +62,6 @@ class MessagesOption:
         rest = "" if end is None else f"+{format_duration(max(1, end - diagram.next_start))}"
         option = shell_quote(f"{self.what}@{format_duration(diagram.next_start)}{rest}")
         return diagram, [f"next page: --messages {option}"]
-
-
-def _time_of(at: time_refs.TimeRef, result: Result) -> Micros | None:
-    """Return the time in the run, or None if its anchor did not occur."""
-    if at.anchor is None:
-        return at.low
-    entries = result.history.entries
-    if at.entry is None:
-        return None if entries.steady_at is None else entries.steady_at + at.low
-    times = entries.ended if at.at_end else entries.began
-    labels = result.scenario.anchors.awaited(at.anchor)
-    return max(times[label] for label in labels) + at.low if all(label in times for label in labels) else None
 
 
 def picture_of(diagram: Diagram, file_format: str) -> bytes:

@@ -98,13 +98,13 @@ class ScenarioBinding:
         seen_by = None if source.seen_by is None else self._resolve_nodes(source.seen_by, batch, missing)
         # A node does not observe itself, so the only observer is judged only if no other node is named. It then fails.
         names = tuple(name for name in names if seen_by != (name,)) or names
-        after = self._resolve_time(anchor, missing)
+        after = self.resolve_time(anchor, missing)
         duration = self.scenario.anchors.duration
         if source.is_moment and after is not None and duration is not None and after > duration:
             # A run with rates or rounds goes on after its `duration`, but without further failures.
             missing.append(f"{format_seconds(after)} is beyond the `duration` of {format_seconds(duration)}")
-        from_ = self._resolve_time(source.from_, missing)
-        until = self._resolve_time(source.until, missing)
+        from_ = self.resolve_time(source.from_, missing)
+        until = self.resolve_time(source.until, missing)
         if source.property == "uptime" and until is None:
             # A run that is stopped before its `duration` proves nothing about the rest.
             until = self.scenario.anchors.duration or self.scenario.duration
@@ -149,7 +149,7 @@ class ScenarioBinding:
             return ""
         return f"the file has no service `{service}`, and no component created it"
 
-    def _resolve_time(self, point: TimeRef | None, missing: list[str]) -> Micros | None:
+    def resolve_time(self, point: TimeRef | None, missing: list[str]) -> Micros | None:
         """Return the time in microseconds. If its anchor never occurred, add the reason to `missing` instead."""
         if point is None:
             return None
