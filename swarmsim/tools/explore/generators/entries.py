@@ -23,7 +23,7 @@ MAX_TRIES = 20
 #: The probability that an entry targets one task, by slot or node, instead of a whole service.
 SINGLE_TASK_PROBABILITY = 0.7
 #: Values of settings that are never generated.
-EXCLUDED_VALUES = ("unauthorized",)
+EXCLUDED_VALUES = ("unauthorized", "2377/tcp")
 #: The Compose changes that an `update` may make, apart from `force`.
 PATCHES: tuple[YamlDict, ...] = (
     {"image": "other:2"},
