@@ -7,11 +7,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from enum import StrEnum
 
 from swarmsim.text import join_and
 from .mounts import with_sorted_mounts
+from .records import dataclass
 from .specs import NO_RESOURCES, EndpointSpec, ServiceSpec, TaskSpec
 from .states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, UpdateState
 from .values import Micros

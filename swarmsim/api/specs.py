@@ -6,8 +6,7 @@ treats differently from the default value. `unsimulated` holds the parts of an E
 here (see `docker_json.unsimulated`).
 """
 
-from __future__ import annotations
-
+# No `from __future__ import annotations`: dataclass would parse each annotation, which slows the start.
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import field, replace
@@ -445,7 +444,7 @@ class ServiceSpec(Spec):
         """The ports that the service asks for. The allocated ones are in `Service.endpoint`."""
         return self.endpoint.ports if self.endpoint is not None else ()
 
-    def with_container(self, **changes: Any) -> ServiceSpec:
+    def with_container(self, **changes: Any) -> "ServiceSpec":
         """Return a copy with these changes to the container, as in `spec.with_container(image="nginx:1.28")`."""
         return self.evolve(task=self.task.evolve(container=self.task.container.evolve(**changes)))
 

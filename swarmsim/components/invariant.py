@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 from swarmsim.api.objects import Node, Service, Task
+from swarmsim.api.records import dataclass
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.store import MemoryStore

@@ -16,7 +16,6 @@ from swarmsim.scenario.language.cluster_schema import CSI, HostConfig
 from swarmsim.scenario.language.network_and_raft import timer_ticks
 from swarmsim.scenario.language.properties import Need
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.steps.request import Request
 from swarmsim.swarm.gossip.config import GossipConfig
 from swarmsim.trace.application import PathStep
 from swarmsim.trace.disturbs import Effect
@@ -126,7 +125,7 @@ def observes_gossip(scenario: Scenario) -> bool:
         return True
     for entry in scenario.timeline:
         is_sensitive_fault = isinstance(entry.action, Fault) and not entry.action.independent_of_gossip
-        if isinstance(entry.action, Request) or is_sensitive_fault:
+        if entry.verb == "request" or is_sensitive_fault:
             return True
     return False
 

@@ -28,7 +28,6 @@ from swarmsim.scenario.language.resolved import Expectation, TimelineEntry
 from swarmsim.scenario.language.selectors import NODE_OF_EVENT
 from swarmsim.scenario.language.time_refs import STEADY, TimeRef
 from swarmsim.scenario.steps.base import SentSpecs, Step, StepContext
-from swarmsim.scenario.steps.init_swarm import InitSwarm
 from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.events import MomentReached, RepairMade
 from swarmsim.world.sim.clock import ImmediateProcess, trigger
@@ -310,7 +309,7 @@ class TimelineRunner(TimelineProgress):
 
     # -- creation at 0s --
     def _create(self) -> ProcessBody:
-        has_init_step = any(isinstance(entry.action, InitSwarm) for entry in self.scenario.timeline)
+        has_init_step = any(entry.verb == "init_swarm" for entry in self.scenario.timeline)
         if has_init_step and not self.cluster.founder:
             yield self.cluster.initialized
         creation = create_first_services(self.scenario, self.cluster, self.sent_specs, self._pause)

@@ -44,7 +44,6 @@ from swarmsim.scenario.compose.measured import measured_in_use
 from swarmsim.scenario.compose.origin import x_sim_settings
 from swarmsim.scenario.faults.base import Fault
 from swarmsim.scenario.language.expectation import Expectation
-from swarmsim.scenario.steps.request import Request
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.trace.events import ContainerStarted, ServiceChanged
 from .unused_repetitions import unused_repetitions
@@ -91,7 +90,7 @@ def find_unused(
     scenario: Scenario, timeline: TimelineRunner, calls: CallCounts, observer: InvariantObserver | None = None
 ) -> tuple[Unused, ...]:
     """Return all warnings. `calls` has the call counts of the components' methods at the start of the run."""
-    has_requests = any(isinstance(entry.action, Request) for entry in scenario.timeline)
+    has_requests = any(entry.verb == "request" for entry in scenario.timeline)
     acts = acts_of(timeline.cluster)
     has_traffic = has_requests or any(spec.behaviour.needs for pairs in acts.values() for _, spec in pairs)
     faults = _unused_faults(scenario, timeline, has_traffic)

@@ -1,7 +1,6 @@
 """The base class of faults and steps, the two kinds of action that a timeline entry can take."""
 
-from __future__ import annotations
-
+# No `from __future__ import annotations`: pydantic would compile each annotation again for every subclass.
 from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from importlib import import_module
@@ -69,7 +68,7 @@ class Action(BaseModel):
         """True for `heal: all`, which is more than a selection of all nodes."""
         return False
 
-    def can_end(self, action: Action) -> bool:
+    def can_end(self, action: "Action") -> bool:
         """Return whether this entry ends a fault of that kind, if it has no `for` and the nodes match."""
         return False
 

@@ -75,7 +75,7 @@ print(*sys.modules, file=sys.stderr)
     unused = (
         "advice", "lab", "runner.batch", "cli.commands.explore", "analysis.report.timeline", "analysis.report.why",
         "analysis.history.logs", "scenario.sections.assumed_cluster", "scenario.faults.partition",
-        "scenario.steps.raft_steps",
+        "scenario.steps.raft_steps", "scenario.steps.request", "scenario.steps.join", "analysis.checks.explanations",
     )  # fmt: skip
 
     loaded = set(loaded_after(code, ()))

@@ -16,7 +16,6 @@ from typing import NamedTuple
 from swarmsim.blocks import one_line
 from swarmsim.text import last_line, strip_error, with_short_digests
 from ..history.long_runs import is_long
-from .explanations import explain_all
 from .impact import Impact, Kind, describe_impact
 from .result import RunResult
 from .uptime_summary import describe_lowest
@@ -61,6 +60,8 @@ def conclude(result: RunResult) -> Conclusion:
     history, expectations, more = result.history, expectations_of(result), 0
     verdict = expectations[0] if len(expectations) == 1 else None
     if result.state != PASS:
+        from .explanations import explain_all
+
         (verdict, explanation), *others = explain_all(verdicts_to_explain(result), history)
         answer, more = explanation.headline, sum(not other.points_to for _, other in others)
     elif verdict is not None:

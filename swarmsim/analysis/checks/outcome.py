@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any, NamedTuple
 
+from swarmsim.api.records import dataclass
 from .violation import Violation
 
 #: The name of a violation that the scenario expects with `violates`.

@@ -6,8 +6,7 @@ Unless the cluster has `swarm: none`, it is ready at 0s: all managers are Raft m
 every node is READY with its agent connected. The seed determines when each node's next heartbeat is due.
 """
 
-from __future__ import annotations
-
+# No `from __future__ import annotations`: pydantic would compile each annotation, which slows the start.
 from dataclasses import field
 from ipaddress import IPv4Network
 from typing import Annotated, Any, Literal, Self
@@ -367,7 +366,7 @@ class HostConfig:
     plugins: tuple[tuple[str, str], ...] = ()  # in addition to the built-in plugins
     images: tuple[str, ...] = ()  # images that are already on the node at 0s
 
-    def merged_with(self, config: NodeConfig) -> HostConfig:
+    def merged_with(self, config: NodeConfig) -> "HostConfig":
         """Return a copy with the properties that `config` sets. Labels are merged, and other values replaced."""
         return HostConfig(
             name=self.name,

@@ -4,8 +4,7 @@
 selects the Raft variant, the timers, the disk latency, and the logs that lag at 0s. Its defaults are SwarmKit's.
 """
 
-from __future__ import annotations
-
+# No `from __future__ import annotations`: pydantic would compile each annotation, which slows the start.
 import re
 from collections.abc import Iterable, Mapping
 from typing import Annotated, Any, Literal, Self

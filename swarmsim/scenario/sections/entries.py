@@ -22,7 +22,6 @@ from swarmsim.text import closest_match, describe_value
 from ..compose.reader import KeyPath
 from ..deployment.deploys import check_known_stack, stacks
 from ..faults.base import Fault, Repair
-from ..faults.wipe import Wipe
 from ..language import selectors, time_refs
 from ..language.hints import intended_word, likely_keys
 from ..language.problems import ProblemCollector, unknown_key
@@ -35,9 +34,6 @@ from ..language.time_refs import AnchorResolver, RunbookStep, entry_path
 from ..language.vocabulary import FUTURE_KEYS, GROUPS, VERBS, check_host, check_name
 from ..moment import MOMENT_KEYS, Moment
 from ..steps.deploy import Deploy
-from ..steps.join import Join
-from ..steps.leave import Leave
-from ..steps.request import Request
 from ..steps.update import Update
 from .expectations import parse_condition
 
@@ -451,7 +447,7 @@ def _check_targets(draft: EntryDraft, targets: dict[str, Any], stacks: list[Any]
         fixed = [filter(selectors.is_static, flatten(group)) for group in targets[draft.verb].parts]
         if reason := selectors.why_groups_overlap([[name for part in parts for name in part.names] for parts in fixed]):
             problems.add((*path, draft.verb), f"`{draft.verb}`: {reason}; keep it in one of them")
-    if isinstance(draft.action, Request) and targets.get("request"):
+    if targets.get("request"):
         specs = [spec for stack in stacks for spec in stack.services]
         reason = draft.action.why_not_applicable(specs, targets["request"], targets.get("from_"))
         if reason:
@@ -463,7 +459,7 @@ def _check_targets(draft: EntryDraft, targets: dict[str, Any], stacks: list[Any]
 def _register_joining_hosts(drafts: list[EntryDraft], known: KnownNames, problems: ProblemCollector) -> None:
     """Add the hosts of `join` entries to the known names, and reject names that are already taken."""
     for draft in drafts:
-        if not isinstance(draft.action, Join):
+        if draft.verb != "join":
             continue
         path = (*draft.path, "join")
         if _is_multiple_hosts(draft.action.join) or (draft.step and draft.action.join == EACH):
@@ -498,9 +494,9 @@ def _parse_join_target(data: Any, known: KnownNames) -> selectors.NodeNames:
 
 def _may_leave_swarm(action: Any) -> bool:
     """Return True if a host may be outside any swarm after this fault or step."""
-    if isinstance(action, Join):
+    if action.verb == "join":
         return action.refused is not None
-    return isinstance(action, Leave) or (isinstance(action, Wipe) and action.what == "swarm")
+    return bool(action.verb == "leave" or (action.verb == "wipe" and action.what == "swarm"))
 
 
 def _parse_target(kind: str, value: Any, known: KnownNames) -> Any:

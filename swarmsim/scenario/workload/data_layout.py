@@ -7,10 +7,11 @@ from __future__ import annotations
 
 import posixpath
 import re
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import NamedTuple
 
 from swarmsim.api.constraints import Constraint
+from swarmsim.api.records import dataclass
 from swarmsim.api.specs import ContainerSpec, Mount, is_within
 from swarmsim.scenario.catalogue import Keeps
 from ..compose.findings import WorkloadRole
