@@ -17,7 +17,9 @@ ADVICE = """\
   is not named. If a program crashes after an update of only its placement, `why` assumes that a rollback does not help.
   A writable bind mount of configuration files is taken for data.
 - **`survive`** leaves a lasting outage after `clean-exit` or `unhealthy` out of its table of services if the cell has
-  another outage to show. Only the finding reports it then."""
+  another outage to show. Only the finding reports it then.
+  Against a baseline, a change of replicas can move another service onto the leader, whose loss takes longer to notice.
+  That outage then counts as worse; record the baseline again."""
 
 RUNS = """\
 - **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.
@@ -29,6 +31,7 @@ RUNS = """\
   stored.
 - **Explanations** can describe a long wait by one of its moments.
   If `recover` brings back only some nodes of a fault, a cause still gives the length of the whole fault.
+- **`test --mutate`** may report that a count with `until` a moment cannot fail, although it can.
 - **Repeated entries.** An expectation is judged for every repetition, but its PASS shows the time of the last one
   instead of the worst.
 - **Runbooks.** `shrink` does not remove a runbook's nodes.

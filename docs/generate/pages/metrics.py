@@ -154,7 +154,7 @@ def page() -> Iterator[str]:
             ),
             (
                 "[`survive --baseline`](../survive.md#fail-only-for-what-is-new)",
-                "`recovery` and the longest time down, for each finding",
+                "`recovery` and the longest time down, for each finding, against the same kind of failure too",
                 f"{TOLERANCE:.0%} plus 1 s",
             ),
             (

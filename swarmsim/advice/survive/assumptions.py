@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from swarmsim.api.health import health_check
 from swarmsim.api.specs import RestartCondition
+from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.scenario.workload.entry_points import RequestPaths
 from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
@@ -45,6 +46,7 @@ def _repeated_scripts(paths: RequestPaths, limit: int) -> Iterator[Assumption]:
     """Point out the services that look like one-off tasks, but are restarted. A long delay is meant as a schedule."""
     scenario = paths.scenario
     scripts = (ServiceFacts(scenario, name) for name, role in roles(scenario).items() if role.seems_to_end)
+    scripts = (each for each in scripts if roles(scenario)[each.name].role is not WorkloadRole.JOB)  # see `job-repeats`
     restarted = (each for each in scripts if each.restart.condition is RestartCondition.ANY and not each.is_job)
     names = [scenario.stack.short_name(each.name) for each in restarted if (each.restart.delay or 0) < LONG_DELAY]
     if names:

@@ -18,6 +18,7 @@ import json
 import math
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
+from itertools import starmap
 from typing import Any, NamedTuple
 
 from swarmsim.api.grouping import group_pairs
@@ -57,9 +58,13 @@ class Damage(NamedTuple):
     down: float
     #: The longest time until the service is back (`back_after` in the JSON report).
     longest: float
+    kind: str = ""  # the prefix of the failure case that has these times
+    cases: tuple[Damage, ...] = ()  # all the failure cases that show the finding
 
     def is_worse_than(self, old: Damage) -> bool:
-        times = (self.down, old.down), (self.longest, old.longest)
+        """Chance can make another kind of failure the worst one, so the old times of that kind count too."""
+        alike = [old, *(case for case in old.cases if case.kind == self.kind)]
+        times = (self.down, max(case.down for case in alike)), (self.longest, max(case.longest for case in alike))
         is_longer = any(new > previous * (1 + TOLERANCE) + 1 for new, previous in times)
         return is_longer or (self.severe and not old.severe) or (self.in_updates and not old.in_updates)
 
@@ -81,7 +86,7 @@ class Baseline(NamedTuple):
     causes: Collection[str]  # those that its version knew
     one_node: Damages | None  # None unless it judged both shapes
     failures: Collection[str]  # the names of the failure cases that it tried
-    fail_on: Collection[str] | None  # empty without `--fail-on`; None in a JSON report or an earlier version's file
+    fail_on: Collection[str] | None  # empty without `--fail-on`; None in an earlier version's file
     all_seeds: bool  # it tried more than the first seed for the failure cases that only warn
     outages: Outages
     one_node_outages: Outages
@@ -93,11 +98,7 @@ class Baseline(NamedTuple):
 
 
 def baseline_as_json(report: Report) -> dict[str, Any]:
-    """Return the JSON report. Each failure case also says with which categories of `--fail-on` it was judged."""
-    data = report_as_json(report)
-    for row in data["failures"]:
-        row["fail_on"] = sorted(map(str, report.policy.fail_on or ()))
-    return data | {KIND_KEY: "survive baseline"}
+    return report_as_json(report) | {KIND_KEY: "survive baseline"}
 
 
 def read_baseline(path: str) -> Baseline | None:
@@ -117,7 +118,7 @@ def read_baseline(path: str) -> Baseline | None:
         one_node = _damages(report["one_node"]) if report.get("one_node") else None
         damages = _damages(report, without=[Shape.ONE_NODE])
         causes = set(report.get("causes", _FIRST_CAUSES))
-        fail_on = next((set(row["fail_on"]) for row in report["failures"] if "fail_on" in row), None)
+        fail_on = set(report["fail_on"]) if "fail_on" in report else None
         only_warn = (row for row in report["failures"] if not kind_of(row["name"]).affects_exit_code)
         seeds = (impact["seed"] for row in only_warn for impact in row["services"].values())
         all_seeds = bool(fail_on) or any(seed != report["seeds"][0] for seed in seeds)
@@ -141,31 +142,28 @@ def _damages(report: Mapping[str, Any], without: list[Shape] | None = None) -> D
     for finding in report["findings"]:
         for symptom in (each for each in finding["services"] if each.get("holds_on", []) != without):
             is_timed = finding["category"] in ("outage", "release")
-            impact = rows.get(symptom["failure"], {}).get(symptom["service"], {}) if is_timed else {}
-            damages[finding["cause"], symptom["service"]] = Damage(
-                bool(symptom.get("severe", symptom["fails"])),
-                any(kind_of(name).group is FailureGroup.UPDATE for name in symptom["failures"]),
-                *_times(impact),
+            impacts = {name: rows.get(name, {}).get(symptom["service"], {}) for name in symptom["failures"] if is_timed}
+            worst = _outage(symptom["failure"], impacts.get(symptom["failure"], {}))
+            damages[finding["cause"], symptom["service"]] = worst._replace(
+                severe=bool(symptom.get("severe", symptom["fails"])),
+                in_updates=any(kind_of(name).group is FailureGroup.UPDATE for name in symptom["failures"]),
+                cases=tuple(starmap(_outage, impacts.items())),
             )
     return damages
 
 
-def _times(impact: Mapping[str, Any]) -> list[float]:
-    times = (impact.get(key, 0) for key in ("down", "back_after"))
-    return [math.inf if time is None else float(time) for time in times]
-
-
-def _outage(impact: Mapping[str, Any]) -> Damage:
+def _outage(failure: str, impact: Mapping[str, Any]) -> Damage:
     """It is severe if it holds up an update. A crash loop never ends, and only `effect` records one."""
-    down, longest = _times(impact)
+    times = (impact.get(key, 0) for key in ("down", "back_after"))
+    down, longest = (math.inf if time is None else float(time) for time in times)
     is_endless = impact.get("effect") == "crash loop" or impact.get("update") == "stuck"
-    return Damage(bool(impact.get("update")), False, down, math.inf if is_endless else longest)
+    return Damage(bool(impact.get("update")), False, down, math.inf if is_endless else longest, kind_of(failure).prefix)
 
 
 def _outages(report: Mapping[str, Any]) -> Outages:
     """Read the failure cases of a JSON report."""
     return group_pairs(
-        ((kind_of(row["name"]).prefix, service), _outage(impact))
+        ((kind_of(row["name"]).prefix, service), _outage(row["name"], impact))
         for row in report["failures"]
         for service, impact in row["services"].items()
     )

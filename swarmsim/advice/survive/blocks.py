@@ -63,9 +63,11 @@ def all_groups(report: Report) -> list[Group]:
     """Return the groups of the likely shape, and those that the other shapes add. The folded ones come last."""
     groups = [Group(own, symptoms) for own in report.all_shapes for symptoms in symptom_groups(own)]
 
-    def rank(group: Group) -> tuple[bool, int, int]:
+    def rank(group: Group) -> tuple[bool, int, bool, int]:
         worst = group.symptoms[0]
-        return group.is_folded, LEVELS.index(level(group.report, worst)), worst.harm(group.report.survey.scenario)
+        is_only_worse = worst.baseline == "worse"  # that often follows from a new finding
+        harm = worst.harm(group.report.survey.scenario)
+        return group.is_folded, LEVELS.index(level(group.report, worst)), is_only_worse, harm
 
     return sorted(groups, key=rank)
 
@@ -156,13 +158,17 @@ def _states_its_replicas(report: Report, service: str) -> bool:
 
 
 def is_repeated(report: Report, symptom: Symptom) -> bool:
-    """Return whether a symptom is no worse than the same one on a more likely shape."""
+    """Return whether a symptom is no worse, and no newer, than the same one on a more likely shape."""
     own = level(report, symptom)
     if report.linked and report.shape is Shape.ONE_MANAGER and own == "note":
         return True  # only what matters is worth a line on a third shape
-    earlier = takewhile(lambda other: other.shape is not report.shape, report.linked)
-    levels = (level(other, same) for other in earlier if (same := other.survey.symptoms.get(symptom.key)))
-    return any(LEVELS.index(own) >= LEVELS.index(other) for other in levels)
+    for other in takewhile(lambda other: other.shape is not report.shape, report.linked):
+        same = other.survey.symptoms.get(symptom.key)
+        if same is None or (same.baseline == "unchanged" and symptom.baseline in ("new", "worse")):
+            continue
+        if LEVELS.index(own) >= LEVELS.index(level(other, same)):
+            return True
+    return False
 
 
 def tried_on(report: Report, symptom: Symptom) -> tuple[tuple[str, Level | None], ...]:

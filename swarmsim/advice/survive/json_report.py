@@ -24,6 +24,7 @@ Times are in seconds, and `null` means never.
   `services`. A service has `down`, `degraded`, `back_after`, `longest_unreachable` and `total_unreachable`. The last
   two include the time down, each for its worst seed. If it was unreachable for longer than down, it also has
   `why_unreachable` and `unreachable_seed`.
+- `fail_on`: the categories that `--fail-on` named.
 - `failure_kinds`, `causes`: the kinds of failure case and the causes that this version knows. A service of a finding
   has no `baseline` key if the baseline does not list its cause or the kind of its `failure`.
 - `entry_points`: each has a `name` and the services that it goes `through`. Its `down`, `longest_unreachable`,
@@ -87,6 +88,7 @@ def report_as_json(report: Report) -> dict[str, Any]:
     data = _on_its_shape(main)
     data |= {"state": "FAIL" if report.exit_code else "PASS", "warnings": list(report.survey.scenario.warnings)}
     data |= {"shape": report.guess.as_json() if report.guess else None, "one_node": None, "one_manager": None}
+    data["fail_on"] = sorted(map(str, report.policy.fail_on or ()))
     data["not_checked"] += [own.untried for own in report.linked if own.untried]
     if report.linked and report.linked[-1].shape is Shape.ONE_MANAGER:
         one_manager = _on_its_shape(report.linked[-1])

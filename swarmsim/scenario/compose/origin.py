@@ -24,10 +24,14 @@ class Location(NamedTuple):
 
 
 def locate(stack: Stack, path: KeyPath) -> Location:
-    """Return a key's location in the last file that sets it, or else the location of its closest parent."""
+    """Return a key's location in the last file that sets it, or else the location of its closest parent.
+
+    A service itself is located in the first file that has it, because the later ones only override some keys.
+    """
     sources = stack._loaded.sources
     sources_with_key = [source for source in sources if source.depth(path) == len(path)]
-    source = sources_with_key[-1] if sources_with_key else max(sources, key=lambda source: source.depth(path))
+    is_key = sources_with_key and not (len(path) == 2 and path[0] == "services")
+    source = sources_with_key[-1] if is_key else max(sources, key=lambda source: source.depth(path))
     depth = source.depth(path)
     # A key that comes from a YAML anchor has the anchor's line, which is where it has to be changed.
     line = source.line(path[:depth]) if depth else 0

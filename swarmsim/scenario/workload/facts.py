@@ -298,3 +298,8 @@ class ServiceFacts:
         """The number of tasks that fit on the eligible nodes, or None if the tasks per node are not limited."""
         per_node = tasks_per_node(self.spec)
         return per_node * len(self.eligible) if per_node else None
+
+    @property
+    def has_spare_room(self) -> bool:
+        """Whether one more task fits on the eligible nodes."""
+        return self.capacity is None or (self.replicas is not None and self.capacity > self.replicas)

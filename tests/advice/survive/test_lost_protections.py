@@ -10,7 +10,8 @@ import pytest
 
 from swarmsim.advice.findings import markdown, text
 from swarmsim.advice.findings.finding import Finding, Level
-from tests.advice.survive.conftest import Survive, write_stack
+from swarmsim.advice.survive.baseline import read_baseline
+from tests.advice.survive.conftest import STATELESS, Survive, findings_of, write_stack
 from tests.support.command import Command
 
 pytestmark = pytest.mark.usefixtures("without_fixes")
@@ -26,8 +27,7 @@ def web(**deploy: Any) -> dict[str, Any]:
 def forget_options() -> None:
     """Make the baseline one of 0.11.0, which did not record `--fail-on`."""
     data = json.loads(Path("known.json").read_text())
-    for row in data["failures"]:
-        del row["fail_on"]
+    del data["fail_on"]
     Path("known.json").write_text(json.dumps(data))
 
 
@@ -104,3 +104,67 @@ def test_fail_on_all_repeats_the_runs_of_the_baseline(first: str, command: Comma
 
     before, after = (Path(f"{name}.xml").read_text().count("<testcase") for name in ("before", "after"))
     assert (code, after) == (0, before)
+
+
+def damage(worst: str, **back_after: float) -> Any:
+    """Return what a baseline says of a finding that these failure cases show."""
+    rows = [{"name": name, "services": {"web": {"back_after": time, "seed": 1}}} for name, time in back_after.items()]
+    symptom = {"service": "web", "failure": worst, "failures": list(back_after), "fails": False}
+    findings = [{"cause": "one-replica", "category": "outage", "services": [symptom]}]
+    Path("written.json").write_text(json.dumps({"seeds": [1], "failures": rows, "findings": findings}))
+    baseline = read_baseline("written.json")
+    assert baseline is not None
+    return baseline.damages["one-replica", "web"]
+
+
+@pytest.mark.parametrize(
+    ("worst", "time", "is_worse"), [("reboots", 45, False), ("reboots", 60, True), ("oom", 45, True)]
+)
+def test_a_time_is_compared_with_that_of_the_same_kind_of_failure(
+    worst: str, time: float, is_worse: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+
+    assert damage(worst, **{worst: time}).is_worse_than(damage("oom", oom=27, reboots=44)) is is_worse
+
+
+def test_more_replicas_do_not_make_a_known_crash_loop_worse(survive: Survive) -> None:
+    options = f"{SMALL} --failure late-crash --fail-on all"
+    survive(web(replicas=2, update_config={"failure_action": "rollback"}), options)
+
+    out = survive(web(replicas=5, update_config={"failure_action": "rollback"}), options)
+
+    assert (out.code, out.findings["short-monitor", "web"]["baseline"]) == (0, "unchanged")
+
+
+def test_a_json_report_is_as_strict_a_baseline_as_one_that_was_written_for_it(survive: Survive) -> None:
+    options = "--managers 3 --workers 2 --failure broken-image --fail-on all"
+    app = {"x-sim": {"role": "stateless"}, "deploy": {"replicas": 2}}
+    Path("known.json").write_text(json.dumps(survive({"app": app, "db": {}}, options).data))
+
+    app["x-sim"] |= {"needs": {"db": "fail"}}
+    out = survive({"app": app, "db": {}}, f"{options} --baseline known.json")
+
+    assert out.findings["dependency", "app"]["baseline"] == "new"
+
+
+def test_a_note_that_is_new_only_on_the_second_shape_is_shown(survive: Survive) -> None:
+    options = "--baseline known.json"
+    survive(web(), options)
+    data = json.loads(Path("known.json").read_text())
+    data["findings"] = [each for each in data["findings"] if each["cause"] != "no-rollback"]  # on several nodes
+    Path("known.json").write_text(json.dumps(data))
+
+    out = survive("site.yml", options)
+
+    assert findings_of(out.data["one_node"])["no-rollback", "web"]["baseline"] == "unchanged"
+    assert "1 new or worse" in out.lines[-1]
+
+
+def test_a_finding_about_a_whole_service_points_to_its_file_and_not_to_the_override(survive: Survive) -> None:
+    Path("fixes.yml").write_text("services:\n  app:\n    deploy: {replicas: 2}\n")
+
+    out = survive({"app": STATELESS}, "-c fixes.yml --managers 1 --workers 0 --failure unhealthy --all")
+
+    assert ("no-healthcheck", "app") in out.findings
+    assert "--> site.yml:" in out.text and "--> fixes.yml:" not in out.text

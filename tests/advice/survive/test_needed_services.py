@@ -88,8 +88,7 @@ def test_a_baseline_that_broke_all_images_at_once_fails_only_a_lost_rollback(
     options = f"{NODES} --failure broken-image --fail-on all --baseline known.json"
     survive({"app": app({}, update_config=ROLLBACK), "db": {}}, options)
     old = json.loads(Path("known.json").read_text())
-    for row in old["failures"]:
-        del row["fail_on"]  # as an earlier version wrote it
+    del old["fail_on"]  # as an earlier version wrote it
     Path("known.json").write_text(json.dumps(old))
 
     out = survive({"app": app({"db": "fail"}, update_config=ROLLBACK | {"failure_action": action}), "db": {}}, options)
@@ -103,3 +102,18 @@ def test_a_rollback_is_written_although_a_needed_service_has_none(survive: Survi
 
     (fix,) = out.findings["no-rollback", "app"]["fixes"]
     assert (fix["changes"][0]["change"], fix["written"], fix["removes"]) == ("failure_action: rollback", True, True)
+
+
+@pytest.mark.parametrize("limit", [0, 1])
+def test_only_a_service_without_room_is_told_to_make_room(survive: Survive, limit: int) -> None:
+    """The update of `db` takes `app` down anyway, so `start-first` does not help."""
+    health = {"healthcheck": {"test": ["CMD", "true"], "interval": "5s", "start_period": "10s"}}
+    keys = {"x-sim": {"needs": {"db": "fail"}}, "deploy": {"placement": {"max_replicas_per_node": limit}}}
+
+    out = survive(
+        {"app": keys | health, "db": {"image": "redis:7"} | health},
+        "--managers 1 --workers 0 --failure update --seeds 2",
+    )
+
+    fixes = out.findings["stop-first", "app"]["fixes"]
+    assert any("room" in change["change"] for fix in fixes for change in fix["changes"]) == bool(limit)

@@ -105,11 +105,10 @@ class ServiceFixer:
 
     def use_start_first(self) -> Iterator[Candidate]:
         current = self.current
-        has_room = current.capacity is None or (current.replicas is not None and current.capacity > current.replicas)
         # Do not undo an earlier fix that chose stop-first.
         always_stopped_first = current.update.order is self.original.update.order is UpdateOrder.STOP_FIRST
         # With a port in host mode, the update hangs on one node, and moves the port on several.
-        if always_stopped_first and has_room and not (current.uses_host_network or current.has_host_port):
+        if always_stopped_first and current.has_spare_room and not (current.uses_host_network or current.has_host_port):
             trade_off = "the old and the new version run side by side"
             introduces = () if current.has_healthcheck else (Cause.NO_HEALTHCHECK,)
             fix = self.set_key("deploy.update_config.order", "start-first", trade_off, introduces)

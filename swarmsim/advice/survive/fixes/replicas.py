@@ -80,7 +80,9 @@ def stop_first(fixer: ServiceFixer) -> Iterator[Candidate]:
     if fixer.current.has_host_port or fixer.current.uses_host_network:
         text = "two containers on a node cannot share a host port, so x-sim: {accept: stop-first} accepts the outage"
         yield fixer.advice(text, "ports")
-    yield fixer.advice("make room for a second container, then use order: start-first", "deploy.update_config")
+    if not fixer.current.has_spare_room:
+        yield fixer.advice("make room for a second container, then use order: start-first", "deploy.update_config")
+    yield from fixer.fallback_advice()
 
 
 def pinned(fixer: ServiceFixer) -> Iterator[Candidate]:
