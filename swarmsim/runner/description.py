@@ -142,16 +142,18 @@ def may_lose_routes(scenario: Scenario) -> bool:
     return False
 
 
-def _counts_on_slow_network(scenario: Scenario, raft_margin: Micros) -> bool:
-    """Return True if the file counts events, and latency alone may make a heartbeat or a probe late.
+def _has_slow_network(scenario: Scenario, raft_margin: Micros) -> bool:
+    """Return True if latency alone may make a heartbeat late, or a probe whose result the file may ask about.
 
     `probes: lazy` would skip these as certain to succeed. `raft_margin` is the election timeout less one heartbeat.
     """
-    if not any(e.subject == "event" for e in scenario.expect):
-        return False
+    margin = raft_margin
+    sees_probes = _reads_gossip_members(scenario) or any(e.subject == "event" for e in scenario.expect)
+    if sees_probes and not scenario.cluster.only:
+        margin = min(margin, GossipConfig().probe_timeout)
     latencies = filter(None, (scenario.cluster.network.latency, *(link.latency for link in scenario.link_overrides)))
     longest = max(each.mean + 6 * each.deviation if isinstance(each, Normal) else each[1] for each in latencies)
-    return 2 * longest >= (raft_margin if scenario.cluster.only else min(raft_margin, GossipConfig().probe_timeout))
+    return 2 * longest >= margin
 
 
 def describe(scenario: Scenario) -> ClusterDescription:
@@ -184,9 +186,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         network.loss,
         swarm,
         config.raft.fsync or FSYNC_TIME,
-        probes="exact"
-        if _counts_on_slow_network(scenario, (election - heartbeat) * swarm.raft.tick)
-        else config.probes,
+        probes="exact" if _has_slow_network(scenario, (election - heartbeat) * swarm.raft.tick) else config.probes,
         requires_spec_versions=scenario.by_invariants,
         keeps_failed_entries=config.failed_node_entries == "keep",
         records_members=_reads_gossip_members(scenario),

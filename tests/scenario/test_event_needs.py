@@ -179,6 +179,21 @@ def test_heartbeats_that_latency_may_delay_are_not_skipped(event: str, cluster: 
     assert not failed(swarmsim.run(build({**slow, "cluster": cluster}, count)))
 
 
+def test_a_leader_does_not_stay_because_its_late_heartbeats_were_skipped() -> None:
+    for latency, fails in (("4s..12s", True), ("1s", False)):
+        case = {"cluster": {"managers": 3, "network": {"latency": latency}}, "duration": "1m"}
+
+        assert bool(failed(swarmsim.run(build(case, {"leader_changes": 0})))) is fails
+
+
+def test_a_condition_on_gossip_sees_the_suspicion_that_latency_causes() -> None:
+    suspected = [{"name": "suspected", "when": {"node": "w1", "gossip": "suspect"}}]
+    for latency, state in (("1s", "PASS"), ("10ms", "UNKNOWN")):
+        case = {"cluster": {**SWARM, "network": {"latency": latency}}, "duration": "1m", "timeline": suspected}
+
+        assert swarmsim.run(build(case)).state == state
+
+
 def test_a_run_waits_for_the_events_of_raft_that_follow_its_convergence() -> None:
     case = {"cluster": {"managers": 3}, "timeline": [{"at": "10s", "partition": "m3", "for": "10m"}]}
     ended_at = swarmsim.run(build(case)).ended_at

@@ -23,8 +23,6 @@ ADVICE = """\
 
 RUNS = """\
 - **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.
-- **Lazy probes** ignore a base latency that is near a timeout, so `leader` and `gossip` conditions on such a network
-  need `probes: exact`.
 - **`steady`** can come before the containers run, if they have a `run` time.
 - **Invariants.** `history-too-long` fails a task that is not replaced under `task_history_limit: 0`.
   `job-too-concurrent` can fire with unmodified SwarmKit if a job's task completes just while its eviction is being
