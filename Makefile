@@ -48,7 +48,7 @@ help:
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
 	@echo 'make windows    install the wheel under Wine, and run the portable tests (needs wine and micromamba)'
 	@echo 'make bench      time the simulator'
-	@echo 'make bench-largest  time 100,000 tasks on 10,000 nodes (needs 2 GB)'
+	@echo 'make bench-largest  time 100,000 tasks on 10,000 nodes (needs 2.5 GB)'
 	@echo 'make real FILE=scenario.yaml  run it on real Docker daemons and in the simulator (needs root)'
 	@echo 'make real FILE=new.yml FROM=old.yml  deploy both on real Docker daemons, and compare with plan'
 	@echo 'make docs       generate docs/reference, and build the manual as a site in build/docs'

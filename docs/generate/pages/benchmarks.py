@@ -27,8 +27,8 @@ def page() -> Iterator[str]:
         "measures the sections from Runs to Sweeps, and the others state their own methods."
     )
     yield (
-        "All were measured on two cores of an Intel Xeon at 2 GHz, with conda-forge's Python 3.11. Nothing else ran\n"
-        "on the virtual machine, but its host is shared, and its speed varied by up to a factor of two."
+        "All were measured on two cores of an AMD EPYC, with conda-forge's Python 3.11. Nothing else ran on the\n"
+        "virtual machine, but its host is shared."
     )
     yield table(("term", "meaning"), TERMS.items())
     previous = ""
