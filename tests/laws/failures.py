@@ -248,7 +248,8 @@ def _timing(rng: Random, subject: str, key: str, timeline: list[Data], feature: 
     if key == "completed":
         return {"within": "50s", "after": anchor} if is_anchored else {"at": "60s"}
     if key.endswith("_within"):
-        return {"after": anchor} if is_anchored else {}
+        is_runbook = any(entry["name"] == anchor and "do" in entry for entry in timeline)  # `after` would be refused
+        return {"after": anchor} if is_anchored and not is_runbook else {}
     if not PROPERTIES[subject][key].kind.is_state:
         return {"from": anchor if is_anchored else "9s", "until": "80s" if is_anchored else time}
     if is_anchored:

@@ -53,7 +53,7 @@ class Change:
             Path(name).write_text(json.dumps({"services": {"db": keys}, "volumes": VOLUMES}))
 
     def run(self) -> tuple[bool, str]:
-        _, text = call(f"run old.yml --deploy new.yml@20s --stack s {NODES} --out=")
+        _, text = call(f"run old.yml --deploy new.yml@20s --stack s {NODES} --out= --all")
         return "data lost:" in text or "data left behind:" in text, text
 
     def plan(self) -> tuple[bool, str]:
