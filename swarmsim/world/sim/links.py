@@ -17,15 +17,20 @@ RETRANSMIT_TIMEOUT: Micros = 200_000
 MAX_RETRANSMITS = 6
 #: TCP closes a connection after retransmitting for this long (tcp_retries2).
 TCP_GIVE_UP_TIMEOUT: Micros = 924_600_000
-#: The times at which an unacknowledged segment is retransmitted, counted from its first transmission.
-RESEND_TIMES = tuple(RETRANSMIT_TIMEOUT * 2**doublings for doublings in range(10))
+#: The times at which an unacknowledged segment is retransmitted, counted from its first transmission. The timeout
+#: stops doubling at 120 s.
+RESEND_TIMES = (
+    *(RETRANSMIT_TIMEOUT * 2**doublings for doublings in range(10)),
+    *range(RETRANSMIT_TIMEOUT * 2**10, TCP_GIVE_UP_TIMEOUT, 120_000_000),
+)
 #: The times at which a SYN is sent: every second at first (tcp_syn_linear_timeouts), then with a doubling timeout.
 SYN_TIMES = tuple(seconds * 1_000_000 for seconds in (0, 1, 2, 3, 4, 5, 7, 11, 19))
 
 # A stream message that is blocked for this long is dropped, as by the stall watchdog of a Raft stream
 # (transport/peer.go, 2 s). A call to a manager waits until its own deadline instead.
 STALL_LIMIT: Micros = 2_000_000
-# A message that a manager pushes to an agent's session has no deadline, so it waits until TCP gives up.
+# A message that a manager pushes to an agent's session has no deadline, so it waits until TCP gives up. So does the
+# answer to an agent's report.
 PUSH_LIMIT: Micros = TCP_GIVE_UP_TIMEOUT
 
 

@@ -41,6 +41,8 @@ if TYPE_CHECKING:
 HARMLESS_DELAY: Micros = 1_000_000
 #: The round trips before a connection's first request: one for TCP's handshake and one for TLS 1.3.
 HANDSHAKE_ROUND_TRIPS = 2
+#: A caller that waits for longer than this has set no deadline, and waits until TCP gives up.
+LONGEST_DEADLINE: Micros = 60_000_000
 
 
 class NetworkRule(Protocol):
@@ -427,8 +429,18 @@ class Network:
         if self._is_call_to_manager(link, packet):
             self.env.process(self._retransmit_call(link, packet))
         elif stream and link.port != PORT_GOSSIP:  # gossip repeats a blocked attempt by itself
-            pushed = packet.kind == MESSAGE and packet.dst.machine in SESSION_ENDS
-            link.stall(self.env.now, (packet, transport), pushed)
+            link.stall(self.env.now, (packet, transport), pushed=self._has_no_deadline(packet))
+
+    def _has_no_deadline(self, packet: Packet) -> bool:
+        """Return whether the packet belongs to an agent's session, and is useful however late it arrives."""
+        if packet.dst.machine not in SESSION_ENDS:
+            return False
+        if packet.kind != ANSWER:
+            return packet.kind == MESSAGE
+        call_id, _ = packet.body
+        caller = self.hosts[packet.dst.node].drivers.get(packet.dst.machine)
+        deadline = caller.deadline(call_id) if caller else None
+        return deadline is not None and deadline - self.env.now > LONGEST_DEADLINE
 
     def _send_copies(
         self, link: NetworkLink, packet: Packet, delay: Micros, copy_delays: list[Micros], loss: float

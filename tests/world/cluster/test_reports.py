@@ -22,3 +22,30 @@ def test_a_report_has_no_deadline_but_a_heartbeat_has(heartbeat: str, session_fa
 
     assert any(result.trace.of(SessionFailed)) == session_fails
     assert result.state == "PASS"
+
+
+@pytest.mark.parametrize(("node", "length"), [("w1", "7s"), ("m1", "3s"), ("w1", "150s")])
+@pytest.mark.parametrize("offset", range(-50, 400, 100))
+def test_reports_go_on_wherever_a_partition_holds_up_a_report_or_its_answer(
+    node: str, length: str, offset: int
+) -> None:
+    """Each hop takes 100 ms. The seeds connect w1 to the leader m1, or to a follower that forwards the report."""
+    nodes = {name: {"availability": "drain"} for name in ("m1", "m2", "m3")}
+    scenario = swarmsim.Scenario(
+        cluster={
+            "managers": 3,
+            "workers": 1,
+            "nodes": nodes,
+            "network": {"latency": "100ms"},
+            "swarm": {"dispatcher_heartbeat": "10m"},
+        },
+        services={"www": {"image": "app:1", "deploy": {"replicas": 2}}},
+        timeline=[
+            {"at": "30s", "kill": "www.1"},
+            {"at": f"{30_000 + offset}ms", "partition": node, "for": length},
+            {"at": "32s", "kill": "www.2"},
+        ],
+        expect=[{"service": "www", "state": "failed", "tasks": 2, "within": "70s", "after": "partition.end"}],
+    )
+
+    assert [swarmsim.run(scenario, seed).state for seed in (1, 2, 3)] == ["PASS"] * 3
