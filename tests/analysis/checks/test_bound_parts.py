@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+import swarmsim
 from swarmsim.analysis.checks import dispatch_events
 from swarmsim.analysis.checks.convergence.failed_attempts import FailedAttempts
 from swarmsim.analysis.checks.convergence.network_syncs import NetworkSyncs
@@ -86,6 +87,32 @@ def test_a_job_gets_one_more_round_after_a_refused_restart() -> None:
     story = web(mode="global-job", run_time=us(7))
     assert part(story, "jobs") == 10
     assert part(story.add(events.RestartRefused("t1", "web.1", "")), "jobs") == 20
+
+
+@pytest.mark.parametrize(("tasks", "seconds"), [(0, 10), (1, 20), (3, 40), (50, 40)])
+def test_a_job_gets_a_round_for_each_task_that_waited_for_a_node_up_to_its_size(tasks: int, seconds: int) -> None:
+    story = web(mode="replicated-job", replicas=3, completions=3, run_time=us(7))
+    story.add(
+        events.TaskNotPlaced("never placed", "web.1", ""), events.TaskPlaced("at once", "web.2", "w1", 1, 0, "", "")
+    )
+    for task in map(str, range(tasks)):
+        story.add(events.TaskNotPlaced(task, "web.0", ""), events.TaskPlaced(task, "web.0", "w1", 1, 0, "", ""))
+
+    assert part(story, "jobs") == seconds
+
+
+@pytest.mark.parametrize("jobs", [{"a": (3, "20m")}, {"a": (1, "20m"), "b": (1, "5m"), "c": (2, "10m")}])
+def test_jobs_that_must_take_turns_on_a_node_converge_in_time(jobs: dict[str, tuple[int, str]]) -> None:
+    deploy = {"mode": "replicated-job", "resources": {"reservations": {"cpus": "3"}}}
+    services = {
+        name: {"image": "job:1", "deploy": {**deploy, "replicas": tasks}, "x-sim": {"run": run}}
+        for name, (tasks, run) in jobs.items()
+    }
+
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "workers": 0}, services=services, checks="all"))
+
+    assert any(result.trace.of(events.TaskNotPlaced))
+    assert result.state == "PASS"
 
 
 def test_a_failing_application_adds_the_boot_its_reaction_and_one_replacement() -> None:

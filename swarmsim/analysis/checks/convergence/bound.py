@@ -8,6 +8,7 @@ component's command is one too, unless the component never stops (`activity`).
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable
 from functools import partial
 from math import ceil
@@ -97,7 +98,8 @@ PARTS = {
     "jobs": Part(
         "a job's containers exit by themselves",
         f"rounds × (pull and start + `x-sim: run` + {format_duration(MARGIN)}), "
-        "with one more round after a refused restart",
+        "with one more round after a refused restart, and for each task of any job that was placed after waiting "
+        "for a suitable node",
     ),
     "applications": Part(
         "a container fails its requests",
@@ -129,6 +131,8 @@ class ConvergenceBound:
         self._component_grace: Micros = 0  # the longest heartbeat timeout that a user's component has chosen
         self._restarted: set[str] = set()  # services that had a task restarted
         self._not_restarted: set[str] = set()  # services whose policy has refused a restart
+        self._unplaced: set[str] = set()  # the tasks that wait for a suitable node
+        self._placed_late: Counter[str] = Counter()  # by service: how many tasks got a node after such a wait
         self.last_disturbance: Micros = 0  # the time of the last disturbance
         self.disturbed = False  # whether a timeline entry has fired; the setup at 0s does not count
         self.affects_manager = self.affects_node = self.stops_tasks = self.has_fault = self.changes_role = False
@@ -182,6 +186,8 @@ class ConvergenceBound:
             events.NetworkSyncEnded: self._network_syncs.on_ended,
             events.RestartScheduled: self._on_restart_scheduled,
             events.RestartRefused: self._on_restart_refused,
+            events.TaskNotPlaced: self._on_task_not_placed,
+            events.TaskPlaced: self._on_task_placed,
             events.DelayChosen: self._on_delay_chosen,
             events.GraceChosen: self._on_grace_chosen,
         }
@@ -228,6 +234,14 @@ class ConvergenceBound:
 
     def _on_restart_refused(self, recorded: Recorded) -> None:
         self._not_restarted.add(service_of(recorded.event.name))
+
+    def _on_task_not_placed(self, recorded: Recorded) -> None:
+        self._unplaced.add(recorded.event.task)
+
+    def _on_task_placed(self, recorded: Recorded) -> None:
+        if recorded.event.task in self._unplaced:
+            self._unplaced.remove(recorded.event.task)
+            self._placed_late[service_of(recorded.event.name)] += 1
 
     def _on_delay_chosen(self, recorded: Recorded) -> None:
         e: events.DelayChosen = recorded.event
@@ -412,9 +426,9 @@ class ConvergenceBound:
                 update = max(update, max(0, self._rollback_at - self.last_disturbance) + self._update_time(rollback))
         if update:
             parts.append(("update", update))
-        jobs = max((self._job_duration(service) for service in services if service.mode.endswith("job")), default=0)
+        jobs = [service for service in services if service.mode.endswith("job") and service.run_time]
         if jobs:
-            parts.append(("jobs", jobs))
+            parts.append(("jobs", max(map(self._job_duration, jobs)) + sum(map(self._late_rounds, jobs))))
         if self._reactions:
             parts.append(("applications", self._applications_time()))
         if self._network_syncs.waits and (waited := self._network_syncs.time_after(self.last_disturbance)):
@@ -439,13 +453,16 @@ class ConvergenceBound:
         return sum(self._boots.get(needed, 0) + within + replace_time for needed, within in self._reactions.items())
 
     def _job_duration(self, job: events.ServiceChanged) -> Micros:
-        """Return how long a job's containers run (x-sim `run`), round after round, or 0 if they never exit."""
-        if not job.run_time:
-            return 0
+        """Return how long a job's containers run (x-sim `run`), round after round."""
         rounds = ceil(job.completions / max(job.replicas, 1)) or 1
         if job.service in self._not_restarted:
             rounds += 1  # the orchestrator fills the slot all the same, when another task completes
-        return rounds * (job.start_time + job.run_time + MARGIN)
+        return rounds * _round_time(job)
+
+    def _late_rounds(self, job: events.ServiceChanged) -> Micros:
+        """Return the time for tasks that waited for room. Tasks that fail and wait again cannot add time forever."""
+        tasks = self.node_count if job.mode.startswith("global") else job.completions
+        return min(self._placed_late[job.service], tasks) * _round_time(job)
 
     def _update_time(self, service: events.ServiceChanged) -> Micros:
         """Return batches × (delay + monitor + the time to stop and start one task)."""
@@ -473,6 +490,10 @@ class ConvergenceBound:
         """Return a text such as `bound 64.7s = detection 16.5s + registration 30s + ...`."""
         parts = " + ".join(f"{name} {format_duration(us)}" for name, us in self.parts() if us)
         return f"bound {format_duration(self.total)} = {parts}"
+
+
+def _round_time(job: events.ServiceChanged) -> Micros:
+    return job.start_time + job.run_time + MARGIN
 
 
 def _stop_time(grace: Micros) -> Micros:
