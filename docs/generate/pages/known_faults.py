@@ -27,7 +27,9 @@ RUNS = """\
 - **`steady`** can come before the containers run, if they have a `run` time.
 - **Invariants.** `history-too-long` fails a task that is not replaced under `task_history_limit: 0`.
   `job-too-concurrent` can fire with unmodified SwarmKit if a job's task completes just while its eviction is being
-  stored.
+  stored. On a slow network with many changes at once, `placed-on-full-node` and `restart-too-soon` can fire too.
+- **Convergence** can fail with unmodified SwarmKit if a network runs out of addresses (`explore --seeds 931615`), or if
+  elections interrupt a joint consensus (`explore --seeds 932310`).
 - **Explanations** can describe a long wait by one of its moments.
   If `recover` brings back only some nodes of a fault, a cause still gives the length of the whole fault.
 - **`test --mutate`** may report that a count with `until` a moment cannot fail, although it can.

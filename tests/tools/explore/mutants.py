@@ -9,7 +9,7 @@ Every search starts from neutral.yaml. The recorded seed is the earliest one kno
 these bugs. Two were not found in 500 runs, and have tests of their own instead. Without tuning, the search found 7 of
 the first 20 upstream bugs in 100 runs.
 
-The runs without a bug are those of `swarmsim explore --seeds 920001..922000`.
+The runs without a bug are those of `swarmsim explore` with the seeds 920001..922000 and 930001..934000.
 """
 
 from __future__ import annotations
