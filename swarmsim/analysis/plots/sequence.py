@@ -110,8 +110,11 @@ class _Page:
             (marks[-1], min(marks[-1] + needed, WIDTH)),
             (max(marks[0] - needed, self.left - CLEARANCE), marks[0]),
         ]
-        spaces = [*first_gaps, *parts, *beside]
-        fitting = [(a, b) for share in (0.99, 0.8) for a, b in spaces if b - a >= share * needed]
+        on_arrow = [*first_gaps, *parts]
+        spaces = [*on_arrow, *beside]
+        # A slightly smaller label on its arrow is clearer than one beside it, between two other lines.
+        choices = ((on_arrow, 0.99), (on_arrow, 0.8), (beside, 0.99), (beside, 0.8))
+        fitting = [(a, b) for some, share in choices for a, b in some if b - a >= share * needed]
         left, right = fitting[0] if fitting else max(spaces, key=lambda space: space[1] - space[0])
         return (left + right) / 2, right - left - 2 * CLEARANCE
 

@@ -310,7 +310,7 @@ class RaftLog(MessageLog):
             text = f"commits {labels.indexes(old_commit + 1, commit)}"
             if raw.role is LEADER and not raw.conf.voters_outgoing:
                 copies = sum(raw.progress[id].match_index >= commit for id in raw.conf.voters)
-                text += f": {copies} of {len(raw.conf.voters)} have it"
+                text += f": {copies} of {len(raw.conf.voters)} confirmed"
             self.items.append(Note(at, node, text, "good" if raw.role is LEADER else "plain"))
         if first > old_first and raw.role is LEADER:
             self.items.append(Note(at, node, f"snapshot replaces 1–{first - 1}"))
@@ -359,7 +359,11 @@ class GossipLog(MessageLog):
                 self.items.append(Note(at, event.node, f"refutes: incarnation {event.incarnation}", "good"))
             case ev.ProbeRescued():
                 self._show_probe(event.node, event.peer)
-                self.items.append(Note(at, event.node, f"does not suspect {event.peer}", "good"))
+                self._poll(event.node)
+                # An ack does not end a suspicion. Only the peer's refutation does.
+                is_doubted = event.peer in self._states.get(event.node, {})
+                text = f"still waits for {event.peer} to refute" if is_doubted else f"does not suspect {event.peer}"
+                self.items.append(Note(at, event.node, text, "doubt" if is_doubted else "good"))
             case ev.EndpointLearned() | ev.EndpointDropped():
                 self._learn(event.node, labels.route_news(event.name, type(event) is ev.EndpointLearned))
             case ev.PeerSuspected() | ev.PeerDeclaredDead():

@@ -125,7 +125,7 @@ def _caption(result: RepeatableRun, log: MessageLog, rows: list[Row], hidden_nod
         if isinstance(action.event, ev.FaultStarted) and not (action.event.off or action.event.at_once)
         if action.at < log.start and (action.ended_at is None or action.ended_at > log.start)
     ]
-    texts = [f"Still in effect: {join_commas(faults, 2)}."] if faults else []
+    texts = [f"In effect at the start: {join_commas(faults, 2)}."] if faults else []
     end = rows[-1].time if len(rows) >= MAX_ROWS else log.end
     arrows = [row for row in rows if isinstance(row, Arrow)]
     if any(arrow.lost for arrow in arrows):

@@ -92,7 +92,7 @@ def cause_of(note: Note) -> str | None:
         r"suspects (\S+)": r"\1 is suspect",
         r"(\S+ is (dead|alive))": r"\1|more",
         r"refutes.*": "is (suspect|dead)",
-        r"does not suspect.*": "ack",
+        r"does not suspect.*|still waits.*": "ack",
         r"commits \S+": "commit|AppendEntries|stored",
         r"commits .*: [2-9] of .*": "stored",
         r"overwrites.*": "AppendEntries",
@@ -143,13 +143,29 @@ def test_a_diagram_agrees_with_the_recording(name: str, what: str) -> None:
     [
         (SPLIT_VOTE, "raft", None, ["candidate, term 3"] * 2 + ["vote refused: already voted", "leader, term 4"]),
         (REPAIR, "raft", 2_000_000, ["refused: no match at 4", "AppendEntries 3–5", "overwrites 3–5", "stored 5"]),
-        (SNAPSHOT, "raft", 180_000, ["commits 8: 2 of 3 have it", "heartbeat: commit 8", "InstallSnapshot, up to 8"]),
+        (SNAPSHOT, "raft", 180_000, ["commits 8: 2 of 3 confirmed", "heartbeat: commit 8", "InstallSnapshot, up to 8"]),
         (INDIRECT, "gossip", None, ["ping", "ping-req: try w1", "ping for w2", "ack from w1", "does not suspect w1"]),
         (REFUTATION, "gossip", None, ["no ack: suspects w2", "refutes: incarnation 2", "ack: w2 is alive"]),
     ],
 )
 def test_a_diagram_shows_the_mechanism(name: str, what: str, start: int | None, expected: list[str]) -> None:
     assert is_in_order(expected, diagram_of(run(name), what, start).rows)
+
+
+def test_a_rescued_probe_does_not_end_a_suspicion(tmp_path: Path) -> None:
+    faults = "{at: 5s, partition: w2, peers: m1, for: 15s}, {at: 5s, partition: w2, peers: w1, for: 3s}"
+    result = run_text(tmp_path, f"cluster: {{managers: 1, workers: 2}}\ntimeline: [{faults}]\nduration: 25s")
+    suspects: set[tuple[str, str]] = set()
+    rescues = []
+    for note in (row for page in pages(result, "gossip", 10) for row in page.rows if isinstance(row, Note)):
+        if match := re.search(r"suspects (\S+)", note.label):
+            suspects.add((note.line, match[1]))
+        elif match := re.fullmatch(r"(\S+) is alive", note.label):
+            suspects.discard((note.line, match[1]))
+        elif match := re.match(r"(does not suspect|still waits for) (\S+)", note.label):
+            rescues.append((match[1] == "still waits for", (note.line, match[2]) in suspects))
+
+    assert set(rescues) == {(True, True), (False, False)}
 
 
 def test_a_message_to_several_nodes_is_one_row_with_a_cross_at_the_node_that_is_off() -> None:
