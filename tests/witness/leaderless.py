@@ -38,6 +38,12 @@ def committer(cluster: Any) -> str | None:
     return None
 
 
+def has_committed(cluster: Any, leader: str) -> bool:
+    """Return whether the leader has committed an entry of its own term."""
+    raw = cluster.nodes[leader].raft.raw
+    return bool(raw.log.term(raw.log.commit_index) == raw.current_term)
+
+
 def _works(node: Any) -> bool:
     frozen = node.host.throttle is not None and node.host.throttle.frozen
     cannot_write = any(fault.kind in ("stalled", "full") for fault in node.host.disk._faults)

@@ -20,7 +20,7 @@ from swarmsim.runner import live
 from swarmsim.runner.triggers import Triggers
 from swarmsim.swarm.agent.service_binding import ServiceBinding
 from swarmsim.world.sim.engine import Engine
-from .leaderless import committer
+from .leaderless import committer, has_committed
 from .node_views import NodeViews
 from .repairs import apply_repairs
 from .routes import add_routes
@@ -116,6 +116,7 @@ class _Sampler:
         #: By task: True once its node adds it to the load balancers, and False once the node removes it.
         self.balanced = balanced
         self.stopped: set[str] = set()  # tasks that were shut down or removed
+        self.is_unproven = False  # the leader is new, and has not committed an entry of its term
         self.stopped_early: set[str] = set()  # the stopped tasks whose container was not healthy yet
         self.stores: dict[str, Any] = {}  # by manager; a crashing one may have just applied a commit
         self.seen = Observed(list(cluster.nodes), old_addresses=[(0, set())])
@@ -194,12 +195,19 @@ class _Sampler:
         views = self.views.sample(now) if self.views else None
         sample = Sample(containers, max(leaders)[1] if leaders else None, self.store, views)
         seen = self.seen
+        earlier_leader = seen.samples[-1].leader if seen.samples else None
         if not seen.samples or (sample != seen.samples[-1] and now >= seen.times[-1]):
             seen.times.append(now)
             seen.samples.append(sample)
         leader = committer(self.cluster)
         if not seen.committers or leader != seen.committers[-1][1]:
-            seen.committers.append((now, leader))
+            if leader is None and self.is_unproven and len(seen.committers) > 1 and seen.committers[-2][1] is None:
+                seen.committers.pop()
+            else:
+                seen.committers.append((now, leader))
+            self.is_unproven = leader is not None and leader != earlier_leader
+        if leader is not None and has_committed(self.cluster, leader):
+            self.is_unproven = False
 
     def _sample_addresses(self, now: int) -> None:
         """An engine reads its address each time that it has initialized, except on m1, which founded the swarm."""

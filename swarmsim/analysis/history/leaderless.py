@@ -10,6 +10,8 @@ A leader can commit while a majority of the Raft members, itself included, can s
 - a partition blocks port 2377 between it and the leader in either direction, or one of their connections backs off; or
 - its term is higher than the leader's.
 
+A new leader that loses its role or its majority before it has committed its first entry does not end a period.
+
 With `swarm: none`, the time before the first leader does not count. The metric `leaderless` and the plain expectation
 `leader: any` ask only whether a manager believes that it leads, but a PASS of the latter then has a caveat.
 """
@@ -22,7 +24,14 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.disturbs import Disturbs, Effect
-from swarmsim.trace.events import ConnectionDelayed, FaultStarted, HostCrashed, HostsReady
+from swarmsim.trace.events import (
+    ConnectionDelayed,
+    EntriesAppended,
+    EntriesApplied,
+    FaultStarted,
+    HostCrashed,
+    HostsReady,
+)
 from swarmsim.trace.partitions import CONTROL
 from .entries import TimelineAction
 from .nodes import RaftRole
@@ -46,12 +55,34 @@ def periods_without_leader(history: History) -> list[Period]:
         can_commit = quorum.can_commit(at)
         if since is None and not can_commit:
             since = at
+            if periods and _is_fruitless(history, Period(periods[-1].until, at)):
+                since = periods.pop().since
         elif since is not None and can_commit:
             periods.append(Period(since, at))
             since = None
     if since is not None:
         periods.append(Period(since, FOREVER))
     return periods
+
+
+def _is_fruitless(history: History, led: Period) -> bool:
+    """Return whether the period began with the election of a leader that committed none of the entries it added."""
+    leader = history.nodes.leader.at(led.since)
+    if not leader or history.nodes.leader.at(led.since - 1) == leader:
+        return False
+    key = leader, history.nodes.by_name[leader].term.at(led.since)
+    appended, applied = history.derived(_first_entries)
+    return appended.get(key, FOREVER) <= led.until < applied.get(key, FOREVER)
+
+
+def _first_entries(history: History) -> tuple[dict[tuple[str, int], Micros], dict[tuple[str, int], Micros]]:
+    """Return, by server and term, when it first stored an entry of that term, and when it first applied one."""
+    appended: dict[tuple[str, int], Micros] = {}
+    applied: dict[tuple[str, int], Micros] = {}
+    for recorded in history.trace.of(EntriesAppended, EntriesApplied):
+        times = appended if isinstance(recorded.event, EntriesAppended) else applied
+        times.setdefault((recorded.event.node, recorded.event.terms[-1]), recorded.at)
+    return appended, applied
 
 
 class WorkingManagers(NamedTuple):
@@ -98,14 +129,28 @@ def faults_behind(history: History, periods: Iterable[Period]) -> list[TimelineA
         members = set(history.reachability.membership.at(period.since).members)
         candidates = {id(a): a for _, _, open_ in history.derived(_open_actions).spans(*period) for a in open_}
         faults = [action for action in candidates.values() if _stops_a_manager(action, members, period, history)]
+        cuts: list[TimelineAction] = []
         partitions = history.reachability.partitions
         states = [partitions.at(period.since), *(s for at, s in partitions.changes if period.since < at < period.until)]
         for fault in (fault for state in states for fault in state.faults if fault.covers(CONTROL)):
             if any(fault.affects(*pair) for pair in permutations(members, 2)):
-                faults += filter(None, [history.entry_behind(fault.seq)])
-        for action in faults:
+                cuts += filter(None, [history.entry_behind(fault.seq)])
+        if not cuts:
+            faults = _without_bystanders(faults, members, period.since, history)
+        for action in [*faults, *cuts]:
             entries.update(((e.seq, e.nodes), e) for e in _first_causes(action, members, period, history))
     return [entries[key] for key in sorted(entries)]
+
+
+def _without_bystanders(
+    faults: list[TimelineAction], members: set[str], since: Micros, history: History
+) -> list[TimelineAction]:
+    """Leave out the faults that had stopped only followers before `since`, if all faults together leave a quorum."""
+    working = members.difference(*(action.nodes for action in faults))
+    if not history.reachability.membership.at(since).is_quorum(sorted(working)):
+        return faults
+    leader = history.nodes.leader.at(since - 1)
+    return [action for action in faults if action.at >= since or leader in action.nodes]
 
 
 def _open_actions(history: History) -> StepFunction[list[TimelineAction]]:
