@@ -15,6 +15,7 @@ from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import natural_key
 from swarmsim.trace import events as ev
+from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.recorder import Recorded
 from . import History
 from .behind import FAILED_STARTS, entries_behind, in_order
@@ -205,3 +206,11 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
         at=at,
         unnoticed=unnoticed if all(unnoticed) else (),
     )
+
+
+def hangs_on_storage(history: History, failing: Recorded) -> bool:
+    """Return whether a container without a health check waits for its storage. A check can prolong that outage."""
+    entry = history.entry_behind(failing.seq)
+    if entry is None or ev.ContainerHealthChanged in history.replicas.tasks[failing.event.task].latest:
+        return False
+    return isinstance(entry.event, ev.FaultStarted) and entry.event.effect is Effect.REMOVES_STORAGE

@@ -12,8 +12,6 @@ from swarmsim.trace.recorder import Recorded
 from swarmsim.trace.routes import Obstacle
 from .step_function import StepFunction
 
-KILLED_STARTING = "it is killed as unhealthy before it has finished starting; raise healthcheck.start_period"
-
 
 class Reason(Enum):
     """The state of a replica.
@@ -194,6 +192,13 @@ def _failed_start(task: TaskRecord) -> str:
     return "" if task.predecessor is None or task.predecessor.has_answered else _previous_failure(task)
 
 
+def describe_killed_start(task: TaskRecord) -> str:
+    """Advise a longer start period only if the trace shows a program that would have finished starting."""
+    if ev.ContainerBoots not in task.latest:
+        return "it is killed as unhealthy before its health check has ever passed"
+    return "it is killed as unhealthy before it has finished starting; raise healthcheck.start_period"
+
+
 def _previous_failure(task: TaskRecord) -> str:
     """Describe the failure of the task that this one replaces, or return "" if that did not fail."""
     previous = task.predecessor
@@ -202,6 +207,6 @@ def _previous_failure(task: TaskRecord) -> str:
     if ev.OutOfMemory in previous.latest:
         return "the last task ran out of memory"
     if previous.was_killed_starting:
-        return KILLED_STARTING
+        return describe_killed_start(previous)
     text = f"the last task ended with `{previous.stored.error}`"
     return f"{text} when it got no answer from {previous.fatal_need}" if previous.fatal_need else text

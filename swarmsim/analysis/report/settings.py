@@ -22,7 +22,7 @@ from ..checks.result import RunResult
 from ..history import ServiceOutage
 from ..history.downtime import MIN_UPTIME
 from ..history.missing import Phase, outage_phases
-from ..history.outage_causes import Blocker, outage_causes
+from ..history.outage_causes import Blocker, hangs_on_storage, outage_causes
 from ..history.reasons import ON_A_LOST_NODE, Reason
 from ..history.settings import restart_limit, stop_first_setting
 from ..history.step_function import Period
@@ -90,7 +90,8 @@ def _settings(result: RunResult, name: str, outage: ServiceOutage, phase: Phase)
             # The restart delay runs while the task is pending, and may have outlasted that.
             is_covered = blocker.decision and spec and blocker.length < spec.restart_delay + MIN_UPTIME
             if not (is_covered and outage.is_over):
-                yield from _fault_length(result, blocker, phase)
+                if outage.is_over:
+                    yield from _fault_length(result, blocker, phase)
                 yield from _placement(result, name, blocker)
     elif phase.reason is Reason.RESTART_DELAY:
         if isinstance(event, RestartScheduled) and spec and event.delay == spec.restart_delay:  # not a component's
@@ -147,7 +148,8 @@ def _stop(result: RunResult, name: str, period: Period) -> Iterator[str]:
 def _health(result: RunResult, name: str, container: ContainerSpec, phase: Phase) -> Iterator[str]:
     check, waited = health_check(container), phase.until - phase.status.event.at
     if check is None:
-        yield "healthcheck (none)"
+        if not hangs_on_storage(result.history, phase.status.event):
+            yield "healthcheck (none)"
     elif phase.reason is Reason.HANGING or phase.status.event.event.health == "unhealthy":
         yield f"healthcheck.interval: {format_duration(check.interval or DEFAULT_INTERVAL)}"
         yield f"healthcheck.retries: {check.retries or DEFAULT_RETRIES}"

@@ -185,7 +185,8 @@ def _describe_unharmed(service: ServiceHistory) -> str:
     if service.is_job:
         return f"completed {count_of(service.completed.now, 'task')}"
     if service.desired.now < max(service.desired.values, default=0):
-        return f"shrank to {count_of(service.desired.now, 'replica')}, with no outage"
+        text = f"shrank to {count_of(service.desired.now, 'replica')}"
+        return f"{text}, with no outage" if service.desired.now else text
     return "had no outage"
 
 

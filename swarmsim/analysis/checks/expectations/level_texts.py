@@ -213,8 +213,10 @@ def spec_field_wording(e: BoundExpectation, q: Quantity, history: History) -> Wo
         return f"it {'had' if isinstance(value, dict) else 'was'} {q.format_value(value)}"
 
     def causes(_: Micros, at: Micros) -> list[str]:
-        if not q.node and (service_in(e, history).update.at(at) or 0) >= UpdateState.ROLLBACK_STARTED:
-            return [f"The update of {e.names[0]} was rolled back.", *explain_failed_task(history, e.names[0], at)]
+        if not q.node and (state := service_in(e, history).update.at(at) or 0) >= UpdateState.ROLLBACK_STARTED:
+            is_paused = state is UpdateState.ROLLBACK_PAUSED
+            text = "began to roll back, but the rollback paused" if is_paused else "was rolled back"
+            return [f"The update of {e.names[0]} {text}.", *explain_failed_task(history, e.names[0], at)]
         late = explain_late_failure(history, e.names[0], at) if e.property == "image" else []
         return [*explain_onset(q, q.node or e.names[0], history, at), *late]
 

@@ -9,8 +9,14 @@ from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.constraints import explain_for_service
 from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.entries import TimelineAction
-from swarmsim.analysis.history.outage_causes import Blocker, OutageCauses, entry_of_loss, outage_causes
-from swarmsim.analysis.history.reasons import KILLED_STARTING, ON_A_LOST_NODE, Reason
+from swarmsim.analysis.history.outage_causes import (
+    Blocker,
+    OutageCauses,
+    entry_of_loss,
+    hangs_on_storage,
+    outage_causes,
+)
+from swarmsim.analysis.history.reasons import ON_A_LOST_NODE, Reason, describe_killed_start
 from swarmsim.analysis.history.rollbacks import explain_useless_rollback
 from swarmsim.analysis.history.services import should_run
 from swarmsim.analysis.history.step_function import FOREVER, Period, period_at
@@ -227,9 +233,9 @@ def _explain_phase(
     """Yield a clause for the phase, and then any that explain it. `named` has the entries named so far."""
     reason, further = phase.status.reason, [entry for entry in phase.entries if entry not in named]
     if reason is Reason.NOT_LISTENING:  # the detail of a start is about the task before, and seldom explains this one
-        last = history.replicas.of(service).tasks[-1]
-        is_killed = last.predecessor is not None and last.predecessor.was_killed_starting
-        detail = KILLED_STARTING if is_killed and outage.until > history.end else ""
+        previous, detail = history.replicas.of(service).tasks[-1].predecessor, ""
+        if previous is not None and previous.was_killed_starting and outage.until > history.end:
+            detail = describe_killed_start(previous)
         phase = phase._replace(status=phase.status._replace(detail=detail))
     # A clause that names any entry names them all, so that none gets the blame alone.
     entries = phase.entries if further or (in_full and reason is Reason.NO_LEADER) else []
@@ -246,7 +252,7 @@ def _explain_phase(
         yield "the swarm has no other node"
     elif reason in ON_A_LOST_NODE and history.services.by_name[service].mode == "global":
         yield "a global service's replica is never moved to another node"
-    elif reason is Reason.HANGING:
+    elif reason is Reason.HANGING and not hangs_on_storage(history, phase.status.event):
         yield _explain_hang(history, phase.status.event)
     elif reason is Reason.NOT_LISTENING and not _has_health_check(history, phase.status.event.event.task):
         yield "without a health check, Swarm takes it for ready"

@@ -121,8 +121,11 @@ def explain_no_rebalancing(history: History, names: Iterable[str], nodes: Iterab
             since, tasks = max(away, default=0), (history.tasks.by_id[task] for task in service.tasks)
             has_older_task = any(task.created_at < since and task.container.at(at) not in ("", node) for task in tasks)
             if has_older_task and history.nodes.by_name[node].on.at(at) and not shortfall(history, name, at):
+                text = f"Swarm moves no running task to {node}; only new tasks can go there"
+                if any(service_of(replica) == name for replica, _ in history.data.locations):
+                    return [f"{text}."]  # a forced update would move a task away from its data
                 command = f"`update: {history.application.short_names.get(name, name)}, force: true`"
-                return [f"Swarm moves no running task to {node}; only new tasks can go there, as after {command}."]
+                return [f"{text}, as after {command}."]
     return []
 
 

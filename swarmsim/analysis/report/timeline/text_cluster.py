@@ -171,9 +171,10 @@ def _vote_refusals(group: NoteGroup[ev.BecameCandidate], history: History) -> li
     missing = history.derived(Silences).missing_votes(history.trace[group.seq])
     newer = [name for name, (why, _) in missing.items() if why in (NoVote.OLDER_LOG, NoVote.REFUSED)]
     ends = group_pairs((e.why, e.node) for e in refusals if e.term == group.first.term and e.node in newer)
-    texts = [
-        f"{_join_sorted(nodes)} {for_count(len(nodes), 'refuses', 'refuse')}: {why}" for why, nodes in ends.items()
-    ]
+    texts = []
+    for why, nodes in ends.items():
+        reason = for_count(len(nodes), f"refuses: {why}", f"refuse: {why.replace('its log ends', 'their logs end')}")
+        texts.append(f"{_join_sorted(nodes)} {reason}")
     return [text if history.is_raft_only else Detail(text) for text in texts]
 
 
