@@ -208,7 +208,7 @@ class RaftLog(MessageLog):
 
     def __init__(self, start: Micros, end: Micros) -> None:
         super().__init__(start, end)
-        self._candidates: set[str] = set()
+        self._candidates: dict[str, int] = {}  # the term in which each asks for votes, or 0 for pre-votes
         self._last_index: dict[str, int] = {}
         self._refusals: dict[tuple[str, str], str] = {}
         self._lost: dict[tuple[str, str], set[str]] = {}  # by link: the labels lost since its last delivery
@@ -268,16 +268,16 @@ class RaftLog(MessageLog):
         note = labels.raft_note(at, event)
         match event:
             case ev.BecameCandidate() | ev.BecamePreCandidate():
-                self._candidates.add(event.node)
+                self._on_campaign(at, event)
             case ev.BecameLeader() | ev.HostCrashed():
-                self._candidates.discard(event.node)
+                self._candidates.pop(event.node, None)
             case ev.SteppedDown():
                 self._learn(event.node, TERM)
             case ev.BecameFollower():
                 cause = self._learn(event.node, TERM)
                 if event.node in self._candidates or (cause is not None and cause.label == labels.HEARTBEAT):
                     note = Note(at, event.node, f"follower, term {event.term}")
-                self._candidates.discard(event.node)
+                self._candidates.pop(event.node, None)
             case ev.VoteRefused():
                 self._refusals[event.node, event.candidate] = event.rule
             case ev.RaftRestarted():
@@ -293,9 +293,23 @@ class RaftLog(MessageLog):
                 subject = event.detail if event.target == event.via else f"{event.target} {event.detail}".strip()
                 note = Note(at, event.via, f"client: {event.verb} {labels.shorten(subject)}".strip())
         if note is not None:
-            self.items.append(note)
+            self._add_note(note, event)
         if isinstance(event, ev.EntriesAppended | ev.EntriesApplied):
             self._poll(event.node)
+
+    def _on_campaign(self, at: Micros, event: ev.BecameCandidate | ev.BecamePreCandidate) -> None:
+        if term := self._candidates.get(event.node):
+            self.items.append(Note(at, event.node, f"no majority in term {term}", "bad"))
+        self._candidates[event.node] = event.term if type(event) is ev.BecameCandidate else 0
+
+    def _add_note(self, note: Note, event: Any) -> None:
+        """A snapshot is stored before its answer is sent, although its event comes later in the same microsecond."""
+        last = self.items[-1] if self.items else None
+        has_answered = isinstance(last, Message) and (last.source, last.time) == (note.line, note.time)
+        if has_answered and isinstance(event, ev.SnapshotInstalled):
+            self.items.insert(-1, note)
+        else:
+            self.items.append(note)
 
     def _on_state(self, at: Micros, node: str, machine: Any) -> None:
         if (raw := machine.raw) is None:

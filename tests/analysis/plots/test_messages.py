@@ -144,6 +144,8 @@ def test_a_diagram_agrees_with_the_recording(name: str, what: str) -> None:
         (SPLIT_VOTE, "raft", None, ["candidate, term 3"] * 2 + ["vote refused: already voted", "leader, term 4"]),
         (REPAIR, "raft", 2_000_000, ["refused: no match at 4", "AppendEntries 3–5", "overwrites 3–5", "stored 5"]),
         (SNAPSHOT, "raft", 180_000, ["commits 8: 2 of 3 confirmed", "heartbeat: commit 8", "InstallSnapshot, up to 8"]),
+        (SPLIT_VOTE, "raft", None, ["no majority in term 3", "candidate, term 4", "leader, term 4"]),
+        (SNAPSHOT, "raft", 180_000, ["InstallSnapshot, up to 8", "installs snapshot up to 8", "stored 8"]),
         (INDIRECT, "gossip", None, ["ping", "ping-req: try w1", "ping for w2", "ack from w1", "does not suspect w1"]),
         (REFUTATION, "gossip", None, ["no ack: suspects w2", "refutes: incarnation 2", "ack: w2 is alive"]),
     ],
