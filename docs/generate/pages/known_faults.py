@@ -30,6 +30,7 @@ RUNS = """\
   stored. On a slow network with many changes at once, `placed-on-full-node` and `restart-too-soon` can fire too.
 - **Convergence** can fail with unmodified SwarmKit if a network runs out of addresses (`explore --seeds 931615`), or if
   elections interrupt a joint consensus (`explore --seeds 932310`).
+  If a file expects `update: paused`, convergence can pass while a replica of that service is still starting.
 - **Explanations** can describe a long wait by one of its moments.
   They can name the fault that began an outage, and leave out a later one that made it last.
   The table of an outage counts the stop of an unhealthy container as part of the time in which it hung.
