@@ -11,6 +11,7 @@ A leader can commit while a majority of the Raft members, itself included, can s
 - its term is higher than the leader's.
 
 A new leader that loses its role or its majority before it has committed its first entry does not end a period.
+In a Raft-only cluster, a leader need not add an entry, so this applies only once it has stored one.
 
 With `swarm: none`, the time before the first leader does not count. The metric `leaderless` and the plain expectation
 `leader: any` ask only whether a manager believes that it leads, but a PASS of the latter then has a caveat.
@@ -72,7 +73,8 @@ def _is_fruitless(history: History, led: Period) -> bool:
         return False
     key = leader, history.nodes.by_name[leader].term.at(led.since)
     appended, applied = history.derived(_first_entries)
-    return appended.get(key, FOREVER) <= led.until < applied.get(key, FOREVER)
+    had_an_entry = not history.is_raft_only or appended.get(key, FOREVER) <= led.until
+    return had_an_entry and led.until < applied.get(key, FOREVER)
 
 
 def _first_entries(history: History) -> tuple[dict[tuple[str, int], Micros], dict[tuple[str, int], Micros]]:

@@ -114,3 +114,16 @@ def test_a_missing_health_check_is_not_blamed_for_storage_that_is_away(fault: Da
     shared = {"volumes": ["/mnt/nfs:/data"], "x-sim": {"shared": ["/mnt/nfs"]}}
 
     assert ("healthcheck (none)" in settings({"managers": 1}, {**fault, "for": "90s"}, **shared)) == is_named
+
+
+@pytest.mark.parametrize(("wait", "passes"), [("100us", False), ("3ms", False), ("100ms", True)])
+def test_a_swarm_leader_that_is_lost_before_its_first_write_does_not_count(wait: str, passes: bool) -> None:
+    timeline = [
+        {"at": "1s", "crash": "m1"},
+        {"at": "1s", "when": {"event": "BecameLeader"}, "wait": wait, "crash": "leader"},
+    ]
+    expect = [{"leader": "any", "restored_within": "15s"}]
+
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 5}, timeline=timeline, expect=expect))
+
+    assert result.passed == passes
