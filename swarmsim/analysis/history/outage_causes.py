@@ -211,6 +211,6 @@ def _blocker(history: History, name: str, parts: list[tuple[Period, Status]], at
 def hangs_on_storage(history: History, failing: Recorded) -> bool:
     """Return whether a container without a health check waits for its storage. A check can prolong that outage."""
     entry = history.entry_behind(failing.seq)
-    if entry is None or ev.ContainerHealthChanged in history.replicas.tasks[failing.event.task].latest:
+    if entry is None or history.replicas.tasks[failing.event.task].has_health_check:
         return False
     return isinstance(entry.event, ev.FaultStarted) and entry.event.effect is Effect.REMOVES_STORAGE

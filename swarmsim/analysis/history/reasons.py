@@ -118,6 +118,10 @@ class TaskRecord:
         self.was_killed_starting = False  # it was found unhealthy only because it had not finished starting
         self.fatal_need = ""  # the needed service without which it exited or became unhealthy
 
+    @property
+    def has_health_check(self) -> bool:
+        return ev.ContainerHealthChanged in self.latest
+
     def note(self, recorded: Recorded) -> None:
         kind = type(recorded.event)
         self.latest[kind] = recorded

@@ -18,7 +18,7 @@ from typing import NamedTuple
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import format_seconds, join_and
-from swarmsim.trace.events import ContainerExited, ContainerHealthChanged
+from swarmsim.trace.events import ContainerExited
 from swarmsim.trace.routes import Obstacle
 from ..history import History, View
 from ..history.downtime import outage_periods
@@ -188,7 +188,7 @@ def _advice_for(task: TaskRecord, status: Status) -> Advice:
     if status.reason in (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN):
         return Advice(_NODE_READY, task.node)
     if status.reason is Reason.HANGING:
-        return Advice(_FAILS_CHECKS if ContainerHealthChanged in task.latest else _HANGS, task.node)
+        return Advice(_FAILS_CHECKS if task.has_health_check else _HANGS, task.node)
     if status.reason is Reason.NEED_UNMET:
         return Advice(_NEED_UNMET, needs=status.event.event.needs)
     if status.reason is Reason.NOT_LISTENING:

@@ -254,16 +254,12 @@ def _explain_phase(
         yield "a global service's replica is never moved to another node"
     elif reason is Reason.HANGING and not hangs_on_storage(history, phase.status.event):
         yield _explain_hang(history, phase.status.event)
-    elif reason is Reason.NOT_LISTENING and not _has_health_check(history, phase.status.event.event.task):
+    elif reason is Reason.NOT_LISTENING and not history.replicas.tasks[phase.status.event.event.task].has_health_check:
         yield "without a health check, Swarm takes it for ready"
     elif reason is Reason.NOT_RESTARTED and (task := history.tasks.by_id.get(phase.status.event.event.task)):
         yield from [f'the last task ended with "{shorten_error(task.last.error)}"'] if task.last.error else []
     elif reason is Reason.NEED_UNMET:
         yield from _explain_need(history, phase.status.event.event.needs, phase.at, failed_at)
-
-
-def _has_health_check(history: History, task: str) -> bool:
-    return ContainerHealthChanged in history.replicas.tasks[task].latest
 
 
 def _explain_hang(history: History, failing: Recorded) -> str:
