@@ -116,4 +116,7 @@ def test_every_notebook_is_listed() -> None:
 
 
 def test_the_changelog_has_the_current_version() -> None:
-    assert f"\n## {swarmsim.__version__}\n" in (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
+    """A change after a release needs a new version, because baselines and saved files tell builds apart by it."""
+    newest = re.findall(r"(?m)^## (.*)", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"))[0]
+
+    assert newest == ("Unreleased" if ".dev" in swarmsim.__version__ else swarmsim.__version__)
