@@ -17,7 +17,7 @@ SOURCES := $(filter-out notebooks/_%.py,$(wildcard notebooks/*.py))
 
 # The simulator, the main path of every command, and the project's guards.
 QUICK_FOLDERS := api swarm world trace scenario runner everyday analysis/checks analysis/history analysis/judging \
-	smoke project releases
+	smoke project
 
 TIMINGS := --durations=50 --junitxml=build/junit.xml
 # The days since 1970 in UTC, times SEEDS_PER_NIGHT of tests/support/nightly.py.

@@ -1,6 +1,6 @@
-"""Declares the names that will keep working in later versions. docs/reference/python.md is generated from them.
+"""Declares the public names. docs/reference/python.md is generated from them.
 
-The events in `swarmsim.trace.events` are public too. `_compat.py` has the names of earlier releases.
+The events in `swarmsim.trace.events` are public too.
 """
 
 #: The public names of each module, separated by spaces.

@@ -1,4 +1,4 @@
-"""Names in the source use ordinary technical terms, and our own code uses none of the names of earlier releases."""
+"""Names in the source use ordinary technical terms."""
 
 from __future__ import annotations
 
@@ -9,8 +9,6 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-
-from swarmsim._compat import current_path
 
 ROOT = Path(__file__).parents[2]
 
@@ -61,16 +59,6 @@ def better_name(name: str) -> str:
     return VAGUE_NAMES.get(name) or next((_REPLACEMENT[word] for word in words if word in _REPLACEMENT), "")
 
 
-def imported_modules(tree: ast.AST) -> Iterator[tuple[int, str]]:
-    for node in ast.walk(tree):
-        if isinstance(node, ast.Import):
-            yield from ((node.lineno, alias.name) for alias in node.names)
-        elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
-            yield node.lineno, node.module
-            if node.module == "swarmsim":
-                yield from ((node.lineno, f"swarmsim.{alias.name}") for alias in node.names)
-
-
 def parsed(*folders: str) -> Iterator[tuple[str, ast.AST]]:
     for folder in folders:
         for path in sorted((ROOT / folder).rglob("*.py")):
@@ -96,15 +84,3 @@ def test_an_odd_name_is_rejected(name: str) -> None:
 @pytest.mark.parametrize("name", ["indices", "keywords", "claim", "heartbeat", "run_one", "not_found"])
 def test_an_ordinary_name_is_accepted(name: str) -> None:
     assert not better_name(name)
-
-
-@pytest.mark.slow
-def test_our_own_code_imports_no_old_path() -> None:
-    problems = [
-        f"{file}:{line}: instead of {module}, import {current_path(module)}"
-        for file, tree in parsed("swarmsim", "tests", "notebooks", "examples")
-        for line, module in imported_modules(tree)
-        if file != "tests/project/test_public_api.py" and current_path(module)
-    ]
-
-    assert not problems, "\n".join(problems)

@@ -27,7 +27,7 @@ MODULES = {
 
 def page() -> Iterator[str]:
     yield "# JSON keys"
-    yield "Later releases [keep these keys](../formats.md#version-policy), and may add others."
+    yield "The [version policy](../formats.md#version-policy) covers these keys. Later releases may add others."
     for heading, module in MODULES.items():
         yield f"## {heading}"
         yield details(import_module(f"swarmsim.{module}"))

@@ -23,7 +23,7 @@ _BUILT_BY_SWARMSIM = {
 
 def page() -> Iterator[str]:
     yield "# Python names"
-    yield "These names will keep working in later versions. See also [how to use them](../python.md)."
+    yield "The [version policy](../formats.md#version-policy) covers these names. See [how to use them](../python.md)."
     homes: dict[int, str] = {}  # the module under which each class or function is described
     for module, names in NAMES.items():
         yield f"## `{module}`"
