@@ -103,7 +103,7 @@ class Simulation:
         with infrequent_gc():
             self.cluster = self._create_cluster(description)
             self.cluster.dependencies.quorums = quorums_for_needs(self.scenario)
-        self.cluster.store_recorder.numbers_specs = has_hidden_values(scenario.data)
+        self.cluster.store_recorder.has_hidden_values = has_hidden_values(scenario.data)
         self.manager_list = ManagerListRecorder(self.cluster)
         if Need.MANAGER_LIST in scenario.needs:
             self.manager_list.start()

@@ -105,7 +105,7 @@ class EndState:
         self.logic = {PROGRAM, *(name for name in recorder.writers.values() if name in recorder.orchestrators)}
         self._writers, self._requests = recorder.writers, program.requests
         #: Labels and images can contain the values of variables, which are then not shown.
-        self._hides_text = recorder.numbers_specs
+        self._hides_text = recorder.has_hidden_values
         self.normalizer = Normalizer(cluster.trace, program.patterns, program.secrets)
         by_object: dict[tuple[str, str], dict[tuple[str, ...], Any]] = {}
         last_seen: dict[tuple[str, str], tuple[Any, ...]] = {}

@@ -1,13 +1,12 @@
 """Records each committed change in the trace, once per Raft index, when the first manager applies it.
 
 All managers of a cluster share one recorder, because it is part of the simulator and not of the simulated system. It
-also numbers the tasks of each slot (their `generation`), and computes a fingerprint of the spec fields whose change
-makes a task outdated. Checks therefore need only the trace.
+also numbers the tasks of each slot (their `generation`), and each distinct set of the spec fields whose change makes a
+task outdated. Checks therefore need only the trace. A hash of those fields would let a reader test guesses of a secret.
 """
 
 from __future__ import annotations
 
-import hashlib
 from collections.abc import Container
 from typing import Any
 
@@ -66,9 +65,8 @@ class StoreRecorder:
         # A cache of (task spec, endpoint spec, fingerprint), keyed by the specs' `id()`. Holding on to the specs keeps
         # Python from reusing those ids.
         self._fingerprints: dict[int, tuple[Any, Any, str]] = {}
-        # If the specs may contain a secret, they are numbered, because a hash would let a reader test guesses.
-        self.numbers_specs = False
         self._spec_numbers: dict[str, int] = {}
+        self.has_hidden_values = False  # if so, a label or an image may contain one
         # The labels to record, by service: the key and value of each one that the scenario expects or waits for.
         self.expected_labels: dict[str, list[tuple[str, str | None]]] = {}
 
@@ -228,12 +226,12 @@ class StoreRecorder:
         expected = self.expected_labels[spec.name]
         labels = {key: spec.labels.get(key) for key, _ in expected}
         for key, value in labels.items():
-            if self.numbers_specs and value and (key, value) not in expected:
+            if self.has_hidden_values and value and (key, value) not in expected:
                 labels[key] = "(hidden)"
         return tuple(labels.items())
 
     def _fingerprint(self, spec: Any, endpoint: Any) -> str:
-        """Return a hash of the endpoint spec and of the task spec without its placement."""
+        """Number the endpoint spec and the task spec without its placement, in the order of first appearance."""
         key = id(spec) ^ (id(endpoint) << 1)  # two pairs of specs may have the same key
         cached = self._fingerprints.get(key)
         if cached is not None:
@@ -241,10 +239,8 @@ class StoreRecorder:
             if cached_spec is spec and cached_endpoint is endpoint:
                 return fingerprint
         fields = (spec.container, spec.resources, spec.restart, spec.log_driver, spec.networks, spec.force_update)
-        text = "|".join(map(repr, (*fields, endpoint)))
-        fingerprint = hashlib.sha256((text + spec.unsimulated).encode()).hexdigest()[:8]
-        if self.numbers_specs:
-            fingerprint = f"{self._spec_numbers.setdefault(fingerprint, len(self._spec_numbers) + 1):08x}"
+        text = "|".join(map(repr, (*fields, endpoint))) + spec.unsimulated
+        fingerprint = f"{self._spec_numbers.setdefault(text, len(self._spec_numbers) + 1):08x}"
         self._fingerprints[key] = (spec, endpoint, fingerprint)
         return fingerprint
 

@@ -108,7 +108,7 @@ def test_text_that_could_be_a_secret_is_not_shown(
     path: tuple[str, ...], value: Any, has_secrets: bool, is_shown: bool
 ) -> None:
     story = Commits()
-    story.recorder.numbers_specs = has_secrets
+    story.recorder.has_hidden_values = has_secrets
     ours, theirs = story.state, story.state
     ours.facts[web(path)], theirs.facts[web(path)] = value, None
 
