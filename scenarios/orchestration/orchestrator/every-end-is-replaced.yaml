@@ -1,4 +1,4 @@
-# Rule:   However a task ends, it is replaced, and no sooner than its restart policy's `delay`.
+# Rule:   However a task ends, it is replaced. That waits for its restart policy's `delay`, unless its node is drained.
 # Source: SwarmKit manager/orchestrator/restart/restart.go, Restart and shouldRestart
 checks: all
 cluster: {managers: 1}

@@ -1,5 +1,5 @@
-# Rule:   A global job that has completed on a node does not run there again after the node is drained and activated.
-# Source: SwarmKit manager/orchestrator/jobs/global/reconciler.go, ReconcileService
+# Rule:   A completed global job is not repeated after a drain of its node, unless a leader is elected meanwhile.
+# Source: SwarmKit manager/orchestrator/jobs/global/reconciler.go, ReconcileService and FixTask
 checks: all
 cluster: {managers: 1, workers: 2}
 services:
