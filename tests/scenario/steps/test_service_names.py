@@ -1,4 +1,4 @@
-"""The engine names a service that an `api` step creates without a name."""
+"""The engine names a service that an `api` step sends without a name."""
 
 from __future__ import annotations
 
@@ -26,3 +26,24 @@ def test_a_name_that_is_taken_gets_a_number() -> None:
     name = random_name(1, 7, ())
 
     assert random_name(1, 7, {name}) == f"{name}7"
+
+
+def answers_to_updates(name: dict[str, Any]) -> list[str]:
+    """Send an update with this name and the current version, and return the errors."""
+    keys = {"cluster": {"managers": 1}, "services": {"web": {"image": "app:1"}}}
+    [service] = swarmsim.run(swarmsim.Scenario(**keys)).cluster.store().services.values()
+    body = {**name, "TaskTemplate": {"ContainerSpec": {"Image": "app:2"}}}
+    update = {"at": "10s", "api": f"POST /services/web/update?version={service.version}", "body": body}
+    result = swarmsim.run(swarmsim.Scenario(**keys, timeline=[update]))
+    return [r.event.error for r in result.trace.of(StepAnswered) if r.event.error]
+
+
+@pytest.mark.parametrize("name", [{}, {"Name": ""}, {"name": None}])
+def test_an_update_without_a_name_is_refused_as_a_renaming(name: dict[str, Any]) -> None:
+    [error] = answers_to_updates(name)
+
+    assert error.endswith("code = Unimplemented desc = renaming services is not supported")
+
+
+def test_an_update_with_its_name_is_accepted() -> None:
+    assert answers_to_updates({"Name": "web"}) == []

@@ -29,6 +29,7 @@ from ..resolve import keep_credentials, with_credentials
 from . import local_networks as local
 from .api_filters import Filters, Query, boolean, flag, invalid, version
 from .rules import NOT_IN_A_SWARM, POLL_INTERVAL, Daemon, LeaderView
+from .service_names import random_name
 
 #: A service with more tasks would keep a live simulation busy for minutes.
 MAX_REPLICAS = 100_000
@@ -367,6 +368,7 @@ class UpdateServiceWrite(ServiceWrite):
         if credentials_source is None:
             raise EngineError("service does not have a previous spec", "Unknown")
         spec = keep_credentials(spec, credentials_source)
+        spec = replace(spec, name=spec.name or random_name(daemon.cluster.seed, 0, [service.name]))
         old, new = map(dj.service_spec_to_json, (service.spec, spec))
         if old.get("Networks") != new.get("Networks"):
             if old["TaskTemplate"].get("Networks") == new["TaskTemplate"].get("Networks"):

@@ -1,4 +1,4 @@
-"""Chooses a name for a service that is created without one (moby daemon/cluster/convert `ServiceSpecToGRPC`)."""
+"""Chooses a name for a service that is sent without one (moby daemon/cluster/convert `ServiceSpecToGRPC`)."""
 
 from __future__ import annotations
 
