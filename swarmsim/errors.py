@@ -164,6 +164,10 @@ class ClientError(ApiError):
         return self.text
 
 
+#: gRPC's error for a call whose connection broke after it was sent. The server may have executed it.
+CONNECTION_BROKEN = "error reading from server: EOF"
+
+
 def dial_error(error: ApiError, host: str) -> ApiError:
     """Convert a failure to connect to `host` into gRPC's dial error. Other errors are returned unchanged."""
     if error.code != "Unavailable" or not error.text.endswith(("is not running", "refused the connection")):

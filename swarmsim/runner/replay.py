@@ -26,7 +26,7 @@ from typing import Any
 
 from swarmsim.analysis.checks import FAIL, UNKNOWN, Applications, Convergence, TimelineCheck
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.errors import ApiError, SwarmsimError
+from swarmsim.errors import CONNECTION_BROKEN, ApiError, SwarmsimError
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.sections.entries import is_live
@@ -48,7 +48,7 @@ MAX_EXTENSION: Micros = 3600 * SECOND
 _TRANSIENT = re.compile(
     "Cannot connect to the Docker daemon|error during connect|context deadline exceeded|does not have a leader"
     "|lost leader|not a swarm manager|needs to be unlocked|is not down|is in use by task|loss of quorum"
-    f"|{OUT_OF_SEQUENCE}"
+    f"|{OUT_OF_SEQUENCE}|{CONNECTION_BROKEN}"
 )
 _TRANSLATED_NOTE = "requests use the current versions and IDs"
 #: Requests that a host forwards to the leader.

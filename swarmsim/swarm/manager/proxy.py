@@ -1,8 +1,9 @@
 """Forwards API requests from a follower to the leader, so that every manager can serve every API.
 
 Follows SwarmKit's protobuf/plugin/raftproxy and manager/state/raft/raft.go `LeaderConn`. A request is forwarded at most
-once. A call whose connection breaks is retried once, unless it opens a stream. After more than ten ticks without a
-leader, requests fail immediately. The proxy also relays the dispatcher's messages to the agents connected here.
+once. A call that finds no connection is retried once, unless it opens a stream. A call whose connection breaks after it
+was sent fails, although the leader may have executed it. After more than ten ticks without a leader, requests fail
+immediately. The proxy also relays the dispatcher's messages to the agents connected here.
 """
 
 from __future__ import annotations
@@ -93,7 +94,7 @@ class Proxy(Machine):
         return (yield from self._forward(leader, call, out))
 
     def _await_healthy_leader(self, call: Call, out: Outbox) -> Generator[Any, Any, str]:
-        """Poll every 500 ms after a broken connection, until a leader's Raft member passes a health check."""
+        """Poll every 500 ms after a failure to connect, until a leader's Raft member passes a health check."""
         while True:
             yield out.sleep(RETRY_POLL_INTERVAL)
             leader = yield from self._await_leader(call, out)

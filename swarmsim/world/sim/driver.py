@@ -20,7 +20,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import simpy
 
 from swarmsim.api.values import Micros
-from swarmsim.errors import ApiError, LeadershipLost, Panic
+from swarmsim.errors import CONNECTION_BROKEN, ApiError, LeadershipLost, Panic
 from swarmsim.machine import (
     REPLY,
     STREAM,
@@ -204,7 +204,7 @@ class Driver:
         """Fail all pending calls to `node`, and then notify the machine that the connection was reset."""
         for id, (_, dst) in list(self._calls.items()):
             if dst == node and id in self._calls:
-                self.on_reply(id, EffectFailure(ApiError("Unavailable", f"connection error: reset by {node}")), cause)
+                self.on_reply(id, EffectFailure(ApiError("Unavailable", CONNECTION_BROKEN)), cause)
         if type(self.machine).on_lost is not Machine.on_lost and not self.stopped:
             self.deliver(self.machine.on_lost, (node,), cause)
 

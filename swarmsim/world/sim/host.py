@@ -12,7 +12,7 @@ import simpy
 from simpy.events import URGENT
 
 from swarmsim.api.values import Micros
-from swarmsim.errors import ApiError, Panic
+from swarmsim.errors import CONNECTION_BROKEN, ApiError, Panic
 from swarmsim.machine import STREAM, Address, Call, Machine
 from swarmsim.trace.events import EngineStarting, HostCrashed, HostStarted, ProcessPanicked, WriteTorn
 from swarmsim.trace.recorder import NullTrace, Trace
@@ -20,7 +20,7 @@ from . import rng
 from .clock import SimClock, call_later
 from .disk import HostDisk
 from .driver import EFFECTS, Driver, EffectFailure, Performer
-from .network import ANSWER, CALL, MESSAGE, Network, Packet
+from .network import ANSWER, BROKEN, CALL, MESSAGE, Network, Packet
 
 #: `RestartSec`, `StartLimitBurst` and `StartLimitInterval` of docker.service. systemd restarts a dead engine unless it
 #: was started START_LIMIT_BURST times within START_LIMIT_INTERVAL. A power loss resets the count.
@@ -147,8 +147,9 @@ class Host:
         elif packet.kind == ANSWER:
             call_id, response = packet.body
             driver.on_reply(call_id, response, packet.cause)
-        else:  # REFUSED, whose body is the call's ID
-            error = ApiError("Unavailable", f"connection error: {packet.src.node} refused the connection")
+        else:  # REFUSED or BROKEN, whose body is the call's ID
+            refused = f"connection error: {packet.src.node} refused the connection"
+            error = ApiError("Unavailable", CONNECTION_BROKEN if packet.kind == BROKEN else refused)
             driver.on_reply(packet.body, EffectFailure(error), packet.cause)
 
     def answer(self, src: Address, call: Call, response: Any, cause: int) -> None:

@@ -124,7 +124,7 @@ class Packet(LightEvent):
     def __init__(self, src: Address, dst: Address, kind: int, body: Any, cause: int) -> None:
         self.src = src
         self.dst = dst
-        self.kind = kind  # MESSAGE, CALL, ANSWER, REFUSED
+        self.kind = kind  # MESSAGE, CALL, ANSWER, REFUSED, BROKEN
         self.body = body
         self.cause = cause
 
@@ -132,7 +132,7 @@ class Packet(LightEvent):
         return Packet(self.src, self.dst, self.kind, self.body, self.cause)
 
 
-MESSAGE, CALL, ANSWER, REFUSED = range(4)
+MESSAGE, CALL, ANSWER, REFUSED, BROKEN = range(5)
 #: The machine that uses the persistent connections between managers.
 PEER_MACHINE = "raft"
 #: The machines at which a session's stream ends: the agent, or the manager that relays the session.
@@ -273,11 +273,11 @@ class Network:
         if self.observer is not None:
             self.observer.sent(packet, delay, arrives=False)
 
-    def refuse(self, packet: Packet) -> None:
+    def refuse(self, packet: Packet, was_sent: bool = False) -> None:
         """Reject a packet that has no connection: a call fails immediately, and a message is lost."""
         if packet.kind == CALL:
             cause = self.silence_cause(packet.dst.node, packet.src.node, self.env.now) or packet.cause
-            refusal = Packet(packet.dst, packet.src, REFUSED, packet.body.id, cause)
+            refusal = Packet(packet.dst, packet.src, BROKEN if was_sent else REFUSED, packet.body.id, cause)
             refusal.callbacks = self._arrival
             self.env.post(refusal, 0)
 

@@ -202,6 +202,8 @@ class ConnectionOutage:
         pair = self.src, self.dst
         if pair not in self.peers.closed:
             yield from self._retransmit()
+            if self.peers.is_current(self) and not self.peers.can_connect(*pair):
+                self._fail_sent_calls()
         self._phase = "dials again"
         yield from self._dial()
         if self.peers.is_current(self):
@@ -338,6 +340,12 @@ class ConnectionOutage:
         if self._wakeup is not None:
             self._wakeup.succeed()
             self._wakeup, self._cause = None, cause
+
+    def _fail_sent_calls(self) -> None:
+        """Fail the calls that were written to a connection which has ended. They do not wait for the next one."""
+        for item in [item for item in self._waiting if type(item[1].body) is Call]:
+            self._waiting.remove(item)
+            self.network.refuse(item[1], was_sent=True)
 
     def _fail(self) -> None:
         self._fails_fast = True

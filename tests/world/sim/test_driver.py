@@ -367,7 +367,7 @@ def test_calls_to_a_host_whose_process_died_fail_immediately() -> None:
     world.hosts["b"].crash("process", 0)
     world.until(20_000)
 
-    assert answers == [("Unavailable", "connection error: reset by b", 2_501)]
+    assert answers == [("Unavailable", "error reading from server: EOF", 2_501)]
     assert caller.input_log[-1] == (2_501, "lost", "b")
 
 

@@ -23,7 +23,7 @@ from swarmsim.swarm.manager.proxy import NO_LEADER, Proxy
 from tests.support.fake_manager import FakeManager
 
 SECOND = 1_000_000
-RESET = ApiError("Unavailable", "connection error: reset by m2")
+REFUSED = ApiError("Unavailable", "connection error: m2 refused the connection")
 
 
 class Raft:
@@ -144,9 +144,9 @@ def test_calls_are_refused_immediately_after_ten_ticks_without_a_leader() -> Non
     assert world.manager.answers[early].code == "Unknown"
 
 
-def test_a_call_is_retried_once_after_a_broken_connection() -> None:
+def test_a_call_is_retried_once_if_it_finds_no_connection() -> None:
     """The proxy probes every 500 ms until a leader responds, and then retries the call exactly once."""
-    world = World(Raft(), RESET, ApiError("Unavailable", "connection error: refused"), True, "answer")
+    world = World(Raft(), REFUSED, REFUSED, True, "answer")
     id = world.call("control", GetNode("w1"))
     world.manager.run_for(SECOND)
 
@@ -160,12 +160,12 @@ def test_a_call_is_retried_once_after_a_broken_connection() -> None:
     assert world.requests[1][2] == KeepAlive()
 
 
-def test_a_second_broken_connection_is_reported_to_the_client() -> None:
-    world = World(Raft(), RESET, True, RESET)
+def test_a_second_failure_to_connect_is_reported_to_the_client() -> None:
+    world = World(Raft(), REFUSED, True, REFUSED)
     id = world.call("control", GetNode("w1"))
     world.manager.run_for(5 * SECOND)
 
-    assert world.answered(id) == RESET.text
+    assert world.answered(id) == REFUSED.text
 
 
 def test_any_other_error_is_reported_to_the_client() -> None:
@@ -177,9 +177,9 @@ def test_any_other_error_is_reported_to_the_client() -> None:
 @pytest.mark.parametrize("request_", [SessionRequest("w1", None, ""), AssignmentsRequest("w1", "s")])
 def test_streams_are_not_retried(request_: Any) -> None:
     """An error ends the client's stream."""
-    world = World(Raft(), RESET)
+    world = World(Raft(), REFUSED)
 
-    assert world.answered(world.call("dispatcher", request_)) == RESET.text
+    assert world.answered(world.call("dispatcher", request_)) == REFUSED.text
 
 
 def test_dispatcher_messages_are_relayed_to_the_agent() -> None:
