@@ -58,7 +58,7 @@ def _run_only_gossip(cluster: Cluster, on_event: Callable[[Recorded], None], is_
     """Let gossip go on for at most `MAX_WAIT`. Its events go to `on_event`, and stay out of the run's trace."""
     trace, network = cluster.trace, cluster.network
     drivers = [host.drivers["gossip"] for host in cluster.hosts.values() if "gossip" in host.drivers]
-    timers = {id(driver.timeout_callbacks) for driver in drivers}
+    timers = {id(driver.timeout_callbacks) for driver in drivers} | {id(cluster.overlays.timeout_callbacks)}
 
     def is_gossip(event: Any) -> bool:
         return event.dst.machine == "gossip" if type(event) is Packet else id(event.callbacks) in timers

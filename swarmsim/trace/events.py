@@ -1235,6 +1235,20 @@ class GossipStarted(NamedTuple):
     node: str
 
 
+class IngressAwaited(NamedTuple):
+    """A node routes no published port until it has joined ingress, and the member `peer` does not answer the sync."""
+
+    node: str
+    peer: str
+    why: str
+
+
+class IngressJoined(NamedTuple):
+    """A node that had to wait for a sync has joined ingress, and creates its load balancer."""
+
+    node: str
+
+
 class SuspicionListed(NamedTuple):
     """A node's gossip began or ceased to suspect a peer, for whatever reason. Recorded only if a condition needs it."""
 
@@ -1285,8 +1299,10 @@ Event = NamedTuple
 
 #: The events that gossip produces. The digest leaves them out, because some runs do not simulate gossip.
 GOSSIP_EVENTS: frozenset[type] = frozenset(
-    (PeerSuspected, PeerDeclaredDead, PeerRecovered, AccusationRefuted, ProbeRescued, EndpointLearned, EndpointDropped)
-) | {GossipStarted, PeersListed, SuspicionListed, AddressesLearned, AddressesDropped, RouteExpected, RouteAssumed}
+    {PeerSuspected, PeerDeclaredDead, PeerRecovered, AccusationRefuted, ProbeRescued, EndpointLearned, EndpointDropped}
+    | {GossipStarted, PeersListed, SuspicionListed, AddressesLearned, AddressesDropped, RouteExpected, RouteAssumed}
+    | {IngressAwaited, IngressJoined}
+)
 #: The events that a run records only if it needs them. The digest leaves them out.
 UNHASHED_EVENTS = GOSSIP_EVENTS | {ManagersListed}
 

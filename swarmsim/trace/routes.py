@@ -8,6 +8,7 @@ The containers' `needs` ask this during a run, and the record of each replica as
   about 6 s of silence, and restores them when the fault ends or one to three periodic syncs later. Syncs are 30 s
   apart. After all managers have restarted, the addresses are missing for up to about 90 s. Other restarted nodes have
   them before their tasks run;
+- on ingress, while the requesting node waits for a sync to join that network, as it does for 30 s after a quick reboot;
 - while the requesting node has not heard of the task. This counts only if, since the container's start, lost gossip
   packets have kept one of the nodes outside the main group (see `partitions`). Otherwise it takes less than a second.
 
@@ -28,8 +29,9 @@ from .recorder import Recorded, Trace
 #: A node that gets its routes later than this after its start was not merely starting, but lacked them.
 MAX_SYNC_TIME = 5_000_000
 
-#: The events with which gossip changes the addresses that a node knows.
-ROUTE_EVENTS = (events.GossipStarted, events.AddressesLearned, events.AddressesDropped)
+INGRESS_EVENTS = (events.IngressAwaited, events.IngressJoined)
+#: The events with which gossip changes the routes that a node has.
+ROUTE_EVENTS = (events.GossipStarted, events.AddressesLearned, events.AddressesDropped, *INGRESS_EVENTS)
 
 
 class Obstacle(Enum):
@@ -44,6 +46,7 @@ class Obstacle(Enum):
         "(not simulated: on Docker, they can stay away for hours)"
     )
     NOT_SYNCED = "after a restart or a join, {client} and {node} had not yet exchanged their routes by gossip"
+    NOT_JOINED = "{client} had no routes while it waited for a sync to join the ingress network"
     NOT_ANNOUNCED = "gossip packets were lost, so {client} did not know of the task on {node} until a later sync"
 
     @property
@@ -83,6 +86,7 @@ class Routes:
         self._containers: dict[str, Recorded] = {}  # task -> the start of its running container
         self._without_power: set[str] = set()
         self._restarted: dict[str, int] = {}  # node -> the seq with which its gossip last started
+        self._joining: dict[str, int] = {}  # node -> the seq since which it waits to join ingress, or 0
         self._learned: dict[tuple[str, str], int] = {}  # (node, peer) -> the seq with which it last got the addresses
         self._dropped: dict[tuple[str, str], int] = {}  # (node, peer) -> the seq with which it lost them for now
         self._tables: dict[str, set[tuple[str, str]]] = {}  # node -> the (network, task) pairs in its load balancer
@@ -97,6 +101,7 @@ class Routes:
             events.ContainerExited: self._on_container_exited,
             events.HostCrashed: self._on_host_crashed,
             events.GossipStarted: self._on_gossip_started,
+            **dict.fromkeys(INGRESS_EVENTS, self._on_ingress_changed),
             events.AddressesLearned: self._on_addresses_learned,
             events.AddressesDropped: self._on_addresses_dropped,
             events.EndpointLearned: self._on_endpoint_learned,
@@ -133,6 +138,8 @@ class Routes:
         is_synced = all(self._learned.get(way, 0) >= restarted for way in ways)
         dropped = max(self._dropped.get(way, 0) for way in ways)
         if is_synced and not dropped:
+            if network and network == self.ingress and self._joining.get(client, 0) > self._restarted.get(client, 0):
+                return NoRoute(client, node, Obstacle.NOT_JOINED, self._joining[client])
             fault = self._lost_announcement(client, task, network)
             return None if fault is None else NoRoute(client, node, Obstacle.NOT_ANNOUNCED, fault.seq)
         if block := self.partitions.now.block_between(client, node, GOSSIP):
@@ -222,6 +229,9 @@ class Routes:
         self._without_power.discard(recorded.event.node)
         self._restarted[recorded.event.node] = recorded.seq
         self._tables.pop(recorded.event.node, None)
+
+    def _on_ingress_changed(self, recorded: Recorded) -> None:
+        self._joining[recorded.event.node] = recorded.seq if type(recorded.event) is events.IngressAwaited else 0
 
     def _on_addresses_learned(self, recorded: Recorded) -> None:
         way = recorded.event.node, recorded.event.peer

@@ -189,6 +189,7 @@ class Cluster:
         gossip_config = GossipConfig(
             keeps_failed_entries=spec.keeps_failed_entries, records_members=spec.records_members
         )
+        self.overlays = OverlayMembers(self.network, gossip_config)
         self._context = ClusterContext(
             spec.differences,
             self.store_recorder,
@@ -196,7 +197,7 @@ class Cluster:
             tuple(self.names) if spec.gossip else (),
             self.gossip_state,
             self.keyrings,
-            OverlayMembers(self.network, gossip_config),
+            self.overlays,
             exact_probes=spec.probes == "exact",
             gossip_config=gossip_config,
             load_readers=self.load_readers,

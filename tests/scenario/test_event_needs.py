@@ -37,6 +37,7 @@ SHIPPED = {
     "everyday/unkillable-container": "DataMounted ContainerNotKilled",
     "identity/swarm-off-100-days": "NodeStopped NewClusterForced StoreTurnedBack",
     "regressions/endpoint-outlives-its-agent": "NetworkSyncAwaited NetworkSyncEnded ProbeRescued",
+    "orchestration/gossip/restarted-node-replaces-its-past": "IngressAwaited IngressJoined",
     "everyday/registry-credentials": "NodeFailedTask PullDenied",
     "disks/torn-record": "WriteTorn ConnectionDelayed LogRepaired",
     "everyday/needs-database": "RestartRefused ContainerRecovered",
@@ -95,6 +96,10 @@ CASES = {**{event: file for file, events in SHIPPED.items() for event in events.
 _NO_QUORUM = {"cluster": {"managers": 5}, "timeline": [{"at": "10s", "crash": ["m1", "m2", "m3"]}]}
 _LONG_FAULT = [{"at": "55m", "partition": "w2"}]
 _LATE_CRASH = {"timeline": [*_LONG_FAULT, {"at": "80m", "crash": "w1", "for": "1m"}]}
+_LATE_REBOOT = {
+    "cluster": {**SWARM, "engine_start": "100ms"},
+    "timeline": [*_LONG_FAULT, {"at": "80m", "crash": "w1", "for": "200ms"}],
+}
 #: The events that a run may skip, each with a long fault during which it occurs after 70 minutes.
 LATE: dict[str, dict[str, Any]] = {
     **dict.fromkeys(("BecameCandidate", "BecameFollower", "VoteGranted"), _NO_QUORUM),
@@ -104,6 +109,7 @@ LATE: dict[str, dict[str, Any]] = {
     },
     **dict.fromkeys(("PeerSuspected", "PeerDeclaredDead", "PeerRecovered", "GossipStarted"), _LATE_CRASH),
     **dict.fromkeys(("EndpointLearned", "EndpointDropped", "AddressesLearned", "AddressesDropped"), _LATE_CRASH),
+    **dict.fromkeys(("IngressAwaited", "IngressJoined"), _LATE_REBOOT),
     "AccusationRefuted": {"timeline": [*_LONG_FAULT, {"at": "80m", "freeze": "w1", "for": "4s"}]},
     "ProbeRescued": {"timeline": [*_LONG_FAULT, {"at": "80m", "partition": "w1", "peers": "m2", "for": "1m"}]},
 }

@@ -135,7 +135,7 @@ def _lack_addresses(client: str, node: str, gossip: dict[str, Gossip]) -> bool:
 
 def _lacks_route(client: str, container: Container, gossip: dict[str, Gossip], last_losing: dict[str, int]) -> bool:
     node = container.node
-    if _lack_addresses(client, node, gossip):
+    if _lack_addresses(client, node, gossip) or (container.is_on_ingress and gossip[client].awaits_ingress):
         return True
     may_be_unknown = container.is_on_ingress and max(last_losing[node], last_losing[client]) >= container.started_at
     # The model lets a container come up while its engine is frozen. It then counts although nobody announces it.

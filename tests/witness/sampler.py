@@ -234,7 +234,8 @@ class _Sampler:
             rows = [row for row in rows if row.value.ingress_ports]
             tasks = [row.value.task_id for row in rows if not row.value.disabled and state.is_live(row.owner)]
             unknown = [other for other in self.seen.nodes if other != name and not self._knows(state, other)]
-            gossip[name] = Gossip(True, frozenset([*state.db.missing_addresses, *unknown]), frozenset(tasks))
+            missing = frozenset([*state.db.missing_addresses, *unknown])
+            gossip[name] = Gossip(True, missing, frozenset(tasks), state.db.withheld is not None)
         if gossip != self.gossip or not self.seen.gossip:
             self.gossip = self.seen.gossip[now] = gossip
 

@@ -23,6 +23,7 @@ class Gossip(NamedTuple):
     engine_runs: bool
     missing_addresses: frozenset[str]  # the nodes whose overlay addresses it lacks
     tasks: frozenset[str]  # the tasks to which its ingress load balancer sends traffic
+    awaits_ingress: bool = False  # it has not joined ingress yet, because a sync gets no answer
 
 
 class Container(NamedTuple):

@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 
-from swarmsim.trace.events import NetworkSyncAwaited
+from swarmsim.trace.events import IngressAwaited, NetworkSyncAwaited
 from tests.support import nightly
 from .compare import answers, disagreements
 from .judge import Keys
@@ -36,3 +36,19 @@ def test_judges_agree_while_a_task_waits_for_a_network_sync(seed: int) -> None:
 
     assert any(result.trace.of(NetworkSyncAwaited))
     assert not disagreements(seed, answers(seed, start_beside_silent_node))
+
+
+def reboot_quickly(seed: int) -> Keys:
+    rng = Random(seed)
+    web = {"image": "web:1", "ports": ["80:80"], "deploy": {"replicas": rng.randint(1, 3)}}
+    timeline = [{"at": "10s", "crash": "w1", "for": f"{rng.randint(100, 600)}ms", "name": "e1"}]
+    cluster = {"managers": 1, "workers": 1 + seed % 2, "engine_start": "100ms"}
+    return {"seed": seed, "cluster": cluster, "services": {"web": web, "db": {"image": "db:1"}}, "timeline": timeline}
+
+
+@pytest.mark.parametrize("seed", nightly.first(4, range(1, 21)))
+def test_judges_agree_while_a_node_waits_for_its_old_name(seed: int) -> None:
+    result, _ = observe(reboot_quickly(seed))
+
+    assert any(result.trace.of(IngressAwaited))
+    assert not disagreements(seed, answers(seed, reboot_quickly))

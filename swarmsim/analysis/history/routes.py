@@ -28,7 +28,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.partitions import VXLAN, Partitions
 from swarmsim.trace.recorder import Recorded, Trace
-from swarmsim.trace.routes import NoRoute, Routes, blocked_route
+from swarmsim.trace.routes import INGRESS_EVENTS, NoRoute, Routes, blocked_route
 
 #: The port of a direct task. No fault that names a port covers it.
 _HOST_PORT = "host"
@@ -78,6 +78,8 @@ class ClientRoutes:
             if self.routes.may_be_missing or kind is events.AddressesLearned:
                 return (e.node, e.peer)
             return ()
+        if kind in INGRESS_EVENTS:
+            return None
         if kind is events.SwarmReady:
             self._nodes = dict.fromkeys(reversed((*e.managers, *e.workers)))
         elif kind is events.GossipStarted:

@@ -94,6 +94,8 @@ SENTENCES: dict[type, str] = {
     ev.OutOfMemory: "{name} on {node} is out of memory: the {scope} allows {size} bytes",
     ev.PullDenied: "the registry denies {node} the image {image}: {why}",
     ev.NetworkSyncAwaited: "{name} waits up to {timeout:s} for a network sync of {node} with {peer}, which {why}",
+    ev.IngressAwaited: "{node} routes no published port while it waits for a network sync with {peer}, which {why}",
+    ev.IngressJoined: "{node} has joined the ingress network, and routes published ports",
     ev.NetworkSyncEnded: "{node} has joined the overlay networks of {name}",
     ev.ProxyListsTasks: "{proxy} keeps its own list of the tasks of {service}, and refreshes it every {refresh:s}",
     ev.ProxySkipsService: "{proxy} has no route to {service}[: {why}]",
@@ -194,7 +196,7 @@ _EVENTS_BY_ACTOR: dict[str, tuple[type, ...]] = {
     ),
     "gossip": (
         *(ev.PeerSuspected, ev.PeerDeclaredDead, ev.AccusationRefuted, ev.ProbeRescued),
-        *(ev.EndpointLearned, ev.GossipKeysOutdated, ev.GossipKeysRenewed),
+        *(ev.EndpointLearned, ev.GossipKeysOutdated, ev.GossipKeysRenewed, ev.IngressAwaited, ev.IngressJoined),
     ),
     "CA": (ev.RoleTaken,),
     "engine": (ev.ProcessPanicked, ev.ManagerStopped, ev.NodeStopped, ev.ConnectionRefused, ev.NetworkSyncAwaited),

@@ -12,8 +12,8 @@ Lamport time, and `born` is the start time of a node's daemon.
 
 from __future__ import annotations
 
-from swarmsim.machine import Micros, Outbox
-from swarmsim.trace.events import EndpointDropped, EndpointLearned
+from swarmsim.machine import Address, Micros, Outbox
+from swarmsim.trace.events import EndpointDropped, EndpointLearned, IngressAwaited, IngressJoined
 from . import addresses
 from .layered import LayeredTable
 from .messages import EndpointRecord, NetworkEvent, TableEvent
@@ -316,6 +316,23 @@ def _report(
     kind: type[EndpointLearned | EndpointDropped], state: GossipState, row: EndpointRecord, out: Outbox
 ) -> None:
     """Emit an event but keep the current cause, so that all rows lost with one node have its failure as their cause."""
-    cause = out.cause
-    out.emit(kind(state.node, row.task_id, row.name, row.network_id))
+    cause, event = out.cause, kind(state.node, row.task_id, row.name, row.network_id)
+    if state.db.withheld is None or not row.ingress_ports:
+        out.emit(event)
+    elif isinstance(event, EndpointLearned):
+        state.db.withheld[event.task] = event
+    else:
+        state.db.withheld.pop(event.task, None)
     out.cause = cause
+
+
+def on_ingress_changed(state: GossipState, src: Address, event: IngressAwaited | IngressJoined, out: Outbox) -> None:
+    """Keep the ingress load balancer empty while the join waits (libnetwork controller.go `NewNetwork`).
+
+    The engine creates it only after `joinCluster` has returned. `world/node/overlays` decides how long that takes.
+    """
+    cause = out.emit(event)
+    for learned in (state.db.withheld or {}).values():
+        out.cause = cause
+        out.emit(learned)
+    state.db.withheld = {} if isinstance(event, IngressAwaited) else None

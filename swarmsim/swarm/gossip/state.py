@@ -15,6 +15,7 @@ from typing import Any, NamedTuple, Protocol
 
 from swarmsim.api.records import dataclass
 from swarmsim.machine import Micros, Outbox
+from swarmsim.trace.events import EndpointLearned
 from .awareness import Awareness
 from .broadcast import Queue
 from .config import GossipConfig
@@ -186,6 +187,8 @@ class NetworkDB:
     rows: dict[str, dict[str, TableRow]] = field(default_factory=dict)  # network -> key -> row
     digests: dict[str, int] = field(default_factory=dict)  # network -> digest of its visible rows
     missing_addresses: dict[str, None] = field(default_factory=dict)  # members whose overlay addresses are not known
+    #: While the node waits to join ingress: by task, what its load balancer will learn afterwards. Otherwise None.
+    withheld: dict[str, EndpointLearned] | None = None
     #: (network, node) -> when a push/pull last brought a join that gossip had not. Only the checks read it.
     synced_at: dict[tuple[str, str], Micros] = field(default_factory=dict)
     # Rows and events that arrived before their node was known, by that node:

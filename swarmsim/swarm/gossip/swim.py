@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from swarmsim.machine import DATAGRAM, Address, Disturbed, Handler, Machine, Outbox
-from swarmsim.trace.events import GossipStarted
+from swarmsim.trace.events import GossipStarted, IngressAwaited, IngressJoined
 from . import addresses, bulk_sync, membership, network_db, probe, push_pull, repair, spread
 from .config import GossipConfig
 from .layered import EMPTY_TABLE, LayeredTable
@@ -235,6 +235,7 @@ HANDLERS: Mapping[type, Callable[[GossipState, Address, Any, Outbox], None]] = {
     BulkSyncRequest: bulk_sync.on_request,
     BulkSync: bulk_sync.on_rows,
     Disturbed: _on_disturbed,
+    **dict.fromkeys((IngressAwaited, IngressJoined), network_db.on_ingress_changed),
     JoinCluster: _join_cluster,
     JoinNetwork: _join_network,
     LeaveNetwork: _leave_network,

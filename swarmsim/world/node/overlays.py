@@ -12,6 +12,7 @@ turn: it connects to TCP port 7946 and sends its tables, and the member answers 
     is the node itself, under its name before a crash        30 s
 
 A node learns its old name if it is back before gossip suspects it. `purgeReincarnation` takes that name for the newer.
+Until its join of ingress is complete, a node has no load balancer for published ports.
 
 Gossip usually declares a member dead after 5 to 9 s, so two members that die together cost 10 s and not 20 s. It never
 does while probes get through, as when only TCP is blocked. Such a member delays every join.
@@ -37,6 +38,7 @@ from swarmsim.machine import SECOND, Micros
 from swarmsim.swarm.agent.overlays import INGRESS, POLL_INTERVAL, Membership, Overlays, Stall
 from swarmsim.swarm.gossip import GossipConfig
 from swarmsim.swarm.gossip.suspicion import Suspicion, estimate_detection
+from swarmsim.trace.events import IngressAwaited, IngressJoined
 from ..sim import rng
 from ..sim.links import PORT_GOSSIP, SYN_TIMES
 from ..sim.network import Network, NetworkRule
@@ -89,6 +91,7 @@ class OverlayMembers:
         self._gossiping = self._members[INGRESS]
         self._faults = [GossipFaults(LONG_AGO, [], {})]  # oldest first
         self._old_names: dict[str, OldName] = {}  # by host
+        self.timeout_callbacks = [lambda timeout: self._run(timeout.value)]  # the callbacks of all waits
         network.on_change.append(self._on_change)
 
     def start(self, node: str, is_preformed: bool) -> None:
@@ -124,6 +127,8 @@ class OverlayMembers:
             if faults.rules or faults.silent or node in self._old_names:
                 peers = [peer for peer in members if faults.rules or peer in faults.silent]
                 self._run(self._sync_with_each(node, network, peers, membership))
+            if network == INGRESS and (stall := membership.stall):
+                self._network.hosts[node].wake("gossip", IngressAwaited(node, stall.peer, stall.why), stall.cause)
         return members[node]
 
     def leave(self, node: str, network: str) -> None:
@@ -145,7 +150,7 @@ class OverlayMembers:
         """Run a generator. Unlike a process, it causes no event unless it waits."""
         delay = next(delays, None)
         if delay is not None:
-            self._env.timeout(delay).callbacks.append(lambda _: self._run(delays))
+            self._env.timeout(delay, delays).callbacks = self.timeout_callbacks
 
     def _sync_with_each(self, node: str, network: str, peers: list[str], own: Membership) -> Iterator[Micros]:
         if old := self._listed_old_name(node, network):
@@ -156,6 +161,8 @@ class OverlayMembers:
                 continue
             if self._is_listed(node, network, peer) and (yield from self._dial(node, peer, own)):
                 yield from self._await_answer(node, peer, own)
+        if own.stall and self._gossiping.get(node) is own:
+            self._network.hosts[node].wake("gossip", IngressJoined(node), own.stall.cause)
         own.stall = None
 
     def _dial(self, node: str, peer: str, own: Membership) -> Generator[Micros, Any, bool]:

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.history.traffic import REFUSED, SERVED
 from swarmsim.analysis.report.causes import explain_causes
 from swarmsim.api.states import TaskState
 from swarmsim.machine import SECOND
@@ -254,6 +255,58 @@ def reboot(*timeline: Entry, seed: int = 1, engine_start: str = "200ms") -> swar
 )
 def test_a_node_waits_for_its_old_name_after_a_quick_reboot(fault: Entry, expected: list[int]) -> None:
     assert waits(reboot({"at": "10s", **fault})) == expected
+
+
+def with_port(*timeline: Entry, workers: int = 2, **keys: Any) -> swarmsim.Scenario:
+    """Return a swarm in which only m1 runs `web`, so that no task waits on w1."""
+    web = {"image": "web:1", "ports": ["80:80"], "deploy": {"placement": {"constraints": ["node.role == manager"]}}}
+    cluster = {"managers": 1, "workers": workers, "engine_start": "100ms"}
+    return swarmsim.Scenario(cluster=cluster, services={"web": web}, timeline=list(timeline), **keys)
+
+
+QUICK_REBOOT = {"at": "10s", "crash": "w1", "for": "400ms"}
+
+
+@pytest.mark.parametrize(
+    ("faults", "node", "seconds"),
+    [
+        pytest.param([QUICK_REBOOT], "w1", 26, id="waits for its old name"),
+        pytest.param([{**QUICK_REBOOT, "how": "process"}], "w1", 26, id="only its engine died"),
+        pytest.param([QUICK_REBOOT], "w2", 0, id="another node"),
+        pytest.param([{"at": "10s", "stop_engine": "w1", "for": "400ms"}], "w1", 0, id="said goodbye"),
+        pytest.param([{**QUICK_REBOOT, "at": "1s"}, QUICK_REBOOT], "w1", 26, id="a second wait outlasts the first"),
+    ],
+)
+def test_a_node_refuses_requests_until_it_has_joined_ingress(faults: list[Entry], node: str, seconds: int) -> None:
+    requests = {"at": "15s", "request": "web", "to": node, "rate": "1/s", "for": "40s"}
+
+    [client] = swarmsim.run(with_port(*faults, requests)).history.clients
+
+    assert client.counts[REFUSED] == seconds
+    assert client.counts[SERVED] == 40 - seconds
+
+
+def test_a_node_does_not_route_to_a_task_that_ended_while_it_waited() -> None:
+    result = swarmsim.run(with_port(QUICK_REBOOT, {"at": "15s", "exit": "web"}, duration="60s"))
+
+    [joined] = result.trace.of(ev.IngressJoined)
+    learned = [r for r in result.trace.of(ev.EndpointLearned) if r.event.node == "w1" and r.at > 10 * SECOND]
+    assert [(r.at, r.event.task) for r in learned] == [(joined.at, c.task) for c in result.cluster.containers()]
+
+
+@pytest.mark.parametrize("gossip", [True, False])
+@pytest.mark.parametrize(("limit", "passes"), [("25s", False), ("35s", True)])
+def test_a_service_is_unreachable_while_its_only_client_waits(limit: str, passes: bool, gossip: bool) -> None:
+    scenario = with_port(QUICK_REBOOT, workers=1, expect=[{"service": "web", "reachable_within": limit}])
+
+    assert swarmsim.run(scenario, gossip=gossip).passed is passes
+
+
+def test_the_end_of_a_wait_is_foreseen_when_the_run_ends_first() -> None:
+    result = swarmsim.run(with_port(QUICK_REBOOT, workers=1))
+
+    [began], [expected] = result.trace.of(ev.IngressAwaited), result.trace.of(ev.RouteExpected)
+    assert expected.at + expected.event.after == began.at + 30 * SECOND
 
 
 @pytest.mark.slow

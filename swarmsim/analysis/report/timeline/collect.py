@@ -157,6 +157,8 @@ class NoteCollector:
             ev.TaskChanged: self._on_task_changed,
             **dict.fromkeys(text_applications.FORMATTERS, self._on_application_event),
         }
+        if any(trace.of(ev.ClientStarted)):
+            self.handlers[ev.IngressAwaited] = self.handlers[ev.IngressJoined] = self._add_event
         if history.is_raft_only:  # in a swarm, logs and membership change too often to report
             del self.handlers[ev.SteadyReached]
             self.handlers[ev.MembershipChanged] = self._on_membership
