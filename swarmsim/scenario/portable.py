@@ -5,18 +5,20 @@ from __future__ import annotations
 import json
 import os
 import re
+from base64 import b64encode
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from copy import deepcopy
 from itertools import zip_longest
 from pathlib import Path
 from typing import Any
+from zlib import crc32
 
 from swarmsim.errors import ScenarioError
+from swarmsim.swarm.manager.validation import MAX_SECRET_SIZE
 from .compose.interpolation import Use, uses_in
 from .compose.measured import TIMES_SECTION
 from .compose.reader import read_yaml
-from .compose.stand_ins import stand_in_values
 from .deployment.deploys import stack_owners
 from .docker_import.redaction import needed_labels, needed_options
 from .files.hidden_values import has_hidden_values, placeholder_for
@@ -106,35 +108,45 @@ def _is_copy(content: Any, path: Path) -> bool:
     return False
 
 
-def without_secrets(data: ScenarioData, keeps_variables: bool = True) -> ScenarioData:
+def without_secrets(data: ScenarioData) -> ScenarioData:
     """Return the data with placeholders for `environment`, commands, and labels and options that the run does not need.
 
     Values that differ get placeholders that differ, so a deploy that changes one still replaces its tasks. The
-    variables that decide the run, such as an image's tag, stay with `keeps_variables`, and otherwise get stand-ins.
-    The numbers, times and modes under `deploy`, such as the replicas, cannot be secrets, so they always stay.
+    variables that decide the run, such as an image's tag, stay.
     """
     data, hide = deepcopy(data), _placeholders()
-    files = [content for owner, _ in stack_owners(data) for content in as_list(owner.get("content") or [])]
-    files.append({key: data[key] for key in COMPOSE_KEYS if key in data})
-    timeline = list(written_entries(data).values())
-    for content in files:
+    shown = {use.name for use in variable_uses(data) if is_shown(use)}
+    for content in _stack_contents(data):
         _remove_extensions(content)
-    files.append(_service_changes(timeline))
-    uses = [use for content in files for use in uses_in(content, (), "", lambda path: 0)]
-    for content in files:
         _hide_in_objects(content, hide)
     for owner, _ in stack_owners(data):
         if owner.get("set"):
             owner["set"] = {path: _setting(path, value, hide) for path, value in owner["set"].items()}
-    for entry in timeline:
+    for entry in written_entries(data).values():
         if "api" in entry and entry.get("body"):
             _hide_in_request(entry, hide)
-    for owner in (data, *timeline):
-        if owner.get("env"):
-            owner["env"] = {
-                name: _variable(name, value, uses, hide, keeps_variables) for name, value in owner["env"].items()
-            }
+    for owner in variable_owners(data):
+        owner["env"] = {name: value if name in shown else hide(name, value) for name, value in owner["env"].items()}
     return data
+
+
+def variable_owners(data: ScenarioData) -> list[Keys]:
+    """Return the mappings that set variables with `env`: the scenario, and entries of its timeline."""
+    return [owner for owner in (data, *written_entries(data).values()) if owner.get("env")]
+
+
+def variable_uses(data: ScenarioData) -> list[Use]:
+    parts: list[tuple[tuple[str, ...], Any]] = [((), content) for content in _stack_contents(data)]
+    for owner, _ in stack_owners(data):
+        parts += [(tuple(path.split(".")), value) for path, value in (owner.get("set") or {}).items()]
+    return [use for path, part in parts for use in uses_in(part, path, "", lambda path: 0)]
+
+
+def _stack_contents(data: ScenarioData) -> list[Keys]:
+    """Return the stack files that a scenario carries, and its own Compose keys in the same form."""
+    files = [content for owner, _ in stack_owners(data) for content in as_list(owner.get("content") or [])]
+    own = {key: data[key] for key in COMPOSE_KEYS if key in data}
+    return [*files, own, _service_changes(list(written_entries(data).values()))]
 
 
 def _remove_extensions(content: Keys) -> None:
@@ -164,7 +176,10 @@ def _hide_in_objects(content: Keys, hide: Callable[[str, Any], str]) -> None:
 
 
 def _hide_in_request(entry: Keys, hide: Callable[[str, Any], str]) -> None:
-    """Replace the secrets in the body of an `api` step."""
+    """Replace the secrets in the body of an `api` step, and the size of a secret unless Docker refuses it."""
+    if 0 < entry.get("secret_size", 0) < MAX_SECRET_SIZE:
+        content = hide("secret", (entry["secret_size"], entry.get("secret_number")))
+        entry |= {"secret_size": 8, "secret_number": crc32(content.encode())}
     with suppress(ValueError):  # Docker refuses a body that is no JSON
         body = json.loads(entry["body"]) if isinstance(entry["body"], str) else entry["body"]
         entry["body"] = _without_secrets("body", body, hide)
@@ -185,6 +200,8 @@ def _placeholders() -> Callable[[str, Any], str]:
 def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> Any:
     """Return the value of one key of a service or of another object."""
     key = _API_KEYS.get(key, key)
+    if key == "Data" and value:  # of a secret or config
+        return b64encode(hide(key, value).encode()).decode()
     if key in _COMMAND_KEYS and value:
         return _hidden_command(key, value, hide)
     if key in _PAIR_KEYS and isinstance(value, Mapping | list):
@@ -250,15 +267,3 @@ def _pair_value(key: str, name: str, value: Any, hide: Callable[[str, Any], str]
     if key in ("options", "driver_opts") and (name in _PLAIN_OPTIONS or needed_options({name: text})):
         return text if "@" not in text else f"{hide('user', text)}@{text.rpartition('@')[2]}"
     return hide(name, value)
-
-
-def _variable(name: str, value: Any, uses: list[Use], hide: Callable[[str, Any], str], keeps_variables: bool) -> Any:
-    own = [use for use in uses if use.name == name]
-    if not any(map(is_shown, own)):
-        return hide(name, value)
-    if keeps_variables or all(use.path[2] == "deploy" and "placement" not in use.path for use in filter(is_shown, own)):
-        return value
-    stand_in = stand_in_values([use._replace(operator="") for use in uses], {})[name]
-    # Another tag must stay another tag. Elsewhere, a number at the end could make the value invalid.
-    number = hide(name, value).removeprefix(placeholder_for(name))
-    return stand_in + number.replace("_", "-") if all(use.path[-1] == "image" for use in own) else stand_in

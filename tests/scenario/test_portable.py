@@ -147,24 +147,14 @@ def test_the_body_of_a_request_is_hidden_like_a_service(body: Any, expected: Key
 
 
 @pytest.mark.parametrize(
-    ("keys", "stays_if_kept", "stays_otherwise"),
+    ("keys", "stays"),
     [
-        ({"image": "web:$V"}, True, False),
-        ({"deploy": {"replicas": "$V"}}, True, True),
-        ({"deploy": {"placement": {"constraints": ["node.hostname == $V"]}}}, True, False),
-        ({"deploy": {"replicas": "$V"}, "image": "web:$V"}, True, False),
-        ({"deploy": {"replicas": "$V"}, "environment": {"A": "$V"}}, True, True),
-        ({"environment": {"A": "$V"}, "image": "web:$OTHER"}, False, False),
+        ({"image": "web:$V"}, True),
+        ({"deploy": {"placement": {"constraints": ["node.hostname == $V"]}}}, True),
+        ({"deploy": {"replicas": "$V"}, "environment": {"A": "$V"}}, True),
+        ({"environment": {"A": "$V"}, "image": "web:$OTHER"}, False),
     ],
 )
-def test_a_variable_stays_only_if_it_decides_the_run(keys: Keys, stays_if_kept: bool, stays_otherwise: bool) -> None:
+def test_a_variable_stays_only_if_it_decides_the_run(keys: Keys, stays: bool) -> None:
     data = carrying(stack(**keys), env={"V": "37"})
-    assert (without_secrets(data)["env"]["V"] == "37") is stays_if_kept
-    assert (without_secrets(data, keeps_variables=False)["env"]["V"] == "37") is stays_otherwise
-
-
-@pytest.mark.parametrize(("keys", "count"), [({"image": "web:$V"}, 2), ({"image": "web:$V", "ports": ["$V:80"]}, 1)])
-def test_only_the_stand_ins_of_a_tag_are_numbered(keys: Keys, count: int) -> None:
-    data = carrying(stack(**keys), env={"V": "37"}, timeline=[{"deploy": "a.yml", "env": {"V": "38"}}])
-    shared = without_secrets(data, keeps_variables=False)
-    assert len({shared["env"]["V"], shared["timeline"][0]["env"]["V"]} - {"37", "38"}) == count
+    assert (without_secrets(data)["env"]["V"] == "37") is stays

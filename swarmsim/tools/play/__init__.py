@@ -7,6 +7,7 @@ also runs in a web worker.
     session    adds advancing, rewinding, branches and saving
     playground adds opening files, changing the nodes, sharing, and saving a test
     pasted     reads a scenario from the page, and rejects anything but plain data; `own_stack` reads a stack file
+    links      replaces the values of a link's variables
     nodes      the form for the nodes
     saved_test writes a run as a regression test; `scenario.portable` leaves out its secrets
     forms      describes the form for each action, and parses the input

@@ -11,7 +11,7 @@ It adds these operations to `session.Session`:
                 prune
     nodes       nodes                   simulate again with these nodes (see `nodes.Row`); `setup` has the present ones
     share       keep                    return the run as a `file` without secrets or other files, and the variables
-                                        `replaced` in it; with `keep`, those that are `optional` keep their values
+                                        `replaced` and `kept` in it; with `keep`, the `optional` ones are kept too
     save_test   copy, stepwise          return a regression test: its `file`, `name` and `command`, a `remark`, and the
                                         files that it `reads`; with `copy`, it carries the `own_files` instead
     continue_test                       after `stepwise`, do one run, and return the `runs_left` or else the test
@@ -24,7 +24,7 @@ The Raft example is textbook Raft, like the Raft lessons, so the first term and 
 from __future__ import annotations
 
 import re
-from collections.abc import Generator, Mapping
+from collections.abc import Generator
 from importlib.resources import files
 from typing import TYPE_CHECKING, Any
 
@@ -32,11 +32,11 @@ from swarmsim.analysis.web.html import Extension
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.deployment.placement_check import unmet_constraint_warnings
 from swarmsim.scenario.files.stamp import SESSION, Stamp
-from swarmsim.scenario.files.writer import as_file
-from swarmsim.scenario.language.written_entries import written_entries
+from swarmsim.scenario.files.writer import ScenarioData, as_file
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.portable import latest_contents, with_contents, without_secrets
+from swarmsim.scenario.portable import latest_contents, variable_owners, with_contents, without_secrets
 from swarmsim.text import join_and
+from .links import with_stand_ins
 from .nodes import node_settings, read_rows, row_of, with_nodes, with_shared_defaults
 from .own_stack import OwnStack, empty_file_notes, read_own_stack
 from .pasted import scenario_of_text
@@ -78,7 +78,7 @@ class Playground(Session):
         if stack is None:
             self.load(with_heartbeats(scenario_of_text(text)))
             replaced = re.findall(f"(?m)^# {_REPLACED}(.+)", text)
-            notes = [f"The sender had other values for {names}, so this run may differ." for names in replaced[:1]]
+            notes = [f"The sender had other values for {names}." for names in replaced[:1]]
             return {"text": text, "notes": [*notes, *empty_file_notes(latest_contents(self.scenario.data).values())]}
         rows = read_rows(request["nodes"]) if request.get("nodes") else None
         scenario = stack.scenario(rows)
@@ -120,16 +120,18 @@ class Playground(Session):
     def op_share(self, request: Request) -> Answer:
         scenario = self._result().scenario
         played = with_contents(scenario.data, scenario.file)
-        kept, reduced = without_secrets(played), without_secrets(played, keeps_variables=False)
+        kept = without_secrets(played)
+        try:
+            scenario_of_text(as_file(kept, []))
+        except SwarmsimError as error:
+            raise SwarmsimError(f"This run does not fit into a link.\n{error}") from None
+        reduced = with_stand_ins(kept)
         data = kept if request.get("keep") else reduced
         replaced = _differing_variables(played, data)
         comments = [f"Question: {self.question}", "Played by hand."]
         text = as_file(data, [*comments, _REPLACED + ", ".join(replaced)] if replaced else comments, Stamp(SESSION))
-        try:
-            scenario_of_text(text)
-        except SwarmsimError as error:
-            raise SwarmsimError(f"This run does not fit into a link.\n{error}") from None
-        names = {"replaced": replaced, "optional": _differing_variables(kept, reduced)}
+        unchanged = [name for name in dict(_variables(played)) if name not in replaced]
+        names = {"replaced": replaced, "kept": unchanged, "optional": _differing_variables(kept, reduced)}
         return {"file": text, "has_variables": bool(_variables(data)), **names}
 
     def op_save_test(self, request: Request) -> Answer:
@@ -160,12 +162,11 @@ def _optional(request: Request, key: str) -> str:
     return required(request, key, str) if key in request else ""
 
 
-def _variables(data: Mapping[str, Any]) -> list[tuple[str, Any]]:
-    entries = written_entries(data).values()
-    return [pair for owner in (data, *entries) for pair in (owner.get("env") or {}).items()]
+def _variables(data: ScenarioData) -> list[tuple[str, Any]]:
+    return [pair for owner in variable_owners(data) for pair in owner["env"].items()]
 
 
-def _differing_variables(data: Mapping[str, Any], other: Mapping[str, Any]) -> list[str]:
+def _differing_variables(data: ScenarioData, other: ScenarioData) -> list[str]:
     pairs = zip(_variables(data), _variables(other), strict=True)
     return list(dict.fromkeys(name for (name, value), (_, changed) in pairs if value != changed))
 

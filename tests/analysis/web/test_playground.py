@@ -12,9 +12,11 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 import swarmsim
+from swarmsim.cli.commands.browser_options import announce_page
 from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.tools.play import classroom
 from swarmsim.tools.play.lessons import lesson_files, load_lesson
+from swarmsim.tools.play.pasted import scenario_of_text
 from swarmsim.tools.play.playground import Playground, extension
 from swarmsim.tools.play.session import EXAMPLE, RAFT
 from tests.support import nightly
@@ -349,6 +351,42 @@ def test_a_link_names_its_replaced_values_on_both_sides_and_offers_to_keep_them(
 
         with tab(browser, page.get_by_label("Link", exact=True).input_value(), reduced_motion="reduce") as other:
             expect(other.locator("#notice")).to_contain_text("TAG")
+
+
+def test_a_link_has_no_replaced_value_in_its_nodes_and_its_service_runs(browser: Browser) -> None:
+    constraints = "['node.labels.customer == ${CUSTOMER}', 'node.role == ${ROLE}']"
+    with play(browser) as user:
+        page = user.page
+        user.press("Open…")
+        page.fill("#scenario", "services: {app: {image: a, deploy: {placement: {constraints: " + constraints + "}}}}")
+        page.get_by_label("CUSTOMER", exact=True).fill("bigbank")
+        page.get_by_label("ROLE", exact=True).fill("worker")
+        user.press("Run")
+        user.wait(15)
+        user.press("Share…")
+        expect(page.locator("#replaced")).to_contain_text("CUSTOMER")
+        expect(page.locator("#kept")).to_contain_text("ROLE")
+        user.press("Make the link")
+
+        with tab(browser, page.get_by_label("Link", exact=True).input_value(), reduced_motion="reduce") as other:
+            other.get_by_role("button", name="Open…").click()
+            expect(other.locator("#scenario")).to_have_value(re.compile("ROLE: worker"))
+            text = other.locator("#scenario").input_value()
+
+    assert "bigbank" not in text
+    assert swarmsim.run(scenario_of_text(text)).history.services.by_name["stack_app"].running.now == 1
+
+
+def test_the_file_for_the_browser_leads_to_the_page(browser: Browser, monkeypatch: pytest.MonkeyPatch) -> None:
+    opened: list[str] = []
+    monkeypatch.setattr("webbrowser.open", opened.append)
+    with served(Playground(swarmsim.Scenario(**EXAMPLE)), extension()) as address, browser.new_page() as page:
+        announce_page("", address + "#t=0", browser=True)
+
+        page.goto(opened[0], wait_until="commit")
+
+        expect(page.get_by_role("button", name="Open…")).to_be_visible()
+        assert page.url.startswith(address + "#")
 
 
 def test_the_focus_returns_to_the_node_after_an_action_from_its_menu(browser: Browser) -> None:

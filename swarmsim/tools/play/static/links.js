@@ -30,7 +30,7 @@ export function scenarioHash(text) {
 
 /**
  * Show what a link to this run would contain, and make the link if the user agrees. With `keep`, the variables that
- * decide the run keep their values.
+ * cannot be secrets, such as an image's tag, keep their values.
  * @param {import("../../../analysis/web/static/live.js").LivePage} page
  */
 export async function shareRun(page, keep = false) {
@@ -38,12 +38,13 @@ export async function shareRun(page, keep = false) {
   if (!shared) return;
   const leftOut = "Commands, environment values and those of most labels and options are replaced.";
   const box = h("input", { type: "checkbox", checked: keep, onchange: () => shareRun(page, !keep) });
-  const [optional, replaced] = [shared.optional.join(", "), shared.replaced.join(", ")];
+  const [optional, replaced, kept] = [shared.optional, shared.replaced, shared.kept].map((names) => names.join(", "));
   const body = [
     h("p", null, "The link will contain the text below, and whoever has the link can read it. ", leftOut),
     h("pre", { tabindex: 0 }, shared.file),
-    optional && h("label.rule", null, box, `Keep the values that decide the run: ${optional}`),
+    optional && h("label.rule", null, box, `Keep the values of ${optional}`),
     replaced && h("p", { id: "replaced" }, `The link has other values for ${replaced}, and tells its receiver so.`),
+    kept && h("p", { id: "kept" }, `The link keeps the values of ${kept}, which the run uses.`),
   ];
   page.actions.openDialog("Share this run", body, "Make the link", () => showLink(page, shared.file), "share");
 }
