@@ -24,7 +24,7 @@ from . import loader
 from .compose.reader import STANDARD_INPUT, read_text, read_yaml
 from .deployment.deploys import check_stack_name, has_contents, stacks
 from .files.discovery import is_stack_file
-from .files.file_kinds import is_stack
+from .files.file_kinds import is_stack, kind_of
 from .files.hidden_values import has_hidden_values
 from .files.shipped import name_in_suite, resolve_file
 from .files.writer import as_flow
@@ -350,7 +350,7 @@ def _read(file: str, options: Overrides) -> Scenario:
         try:
             return loader.load(file)
         except ScenarioError:
-            if not is_stack_file(file):
+            if not is_stack_file(file) and kind_of(file) != "stack":  # Docker's YAML rules judge a broken stack file
                 raise
     if is_stack(file):
         return _read_on_likely_shape(file, options) if options.mtbf else _read_stack_file(file, options)

@@ -14,7 +14,7 @@ from swarmsim.scenario.compose.env_file import shell_variables
 SECRET = "7531tulip"
 SERVICE = "services:\n  db:\n    image: db\n"
 INVALID_YAML = [
-    "*{0}", "&{0} [*{0}]", "!!{0}", "!<{0}>", "!{0}!x", "!{0}%zz", "%{0}", "@{0}", "`{0}", ">{0}", "|{0}", "'{0}",
+    "*{0}", "&{0} [*{0}]", "!!binary {0}", "!{0}!x", "!{0}%zz", "%{0}", "@{0}", "`{0}", ">{0}", "|{0}", "'{0}",
     "{{{{{0}}}}}", "[{0}", "a: {0}", '"\\x{0}\\q"',
 ]  # fmt: skip
 
@@ -47,7 +47,9 @@ def test_invalid_yaml_is_not_quoted(tmp_path: Path, value: str) -> None:
     assert_hidden(scenario_error(tmp_path, f"env:\n  {pair}"), 3)
 
 
-@pytest.mark.parametrize("text", ["env: {{PASSWORD: !{0} }}", "env: PASSWORD={0}", "PASSWORD={0}: x"])
+@pytest.mark.parametrize(
+    "text", ["env: {{PASSWORD: !{0} }}", "env: !!{0}", "env: !<{0}>", "env: PASSWORD={0}", "PASSWORD={0}: x"]
+)
 def test_invalid_variables_of_a_scenario_are_not_quoted(tmp_path: Path, text: str) -> None:
     assert_hidden(scenario_error(tmp_path, text.format(SECRET)), 2)
 

@@ -15,7 +15,8 @@ from typing import Any
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.loader import Stack
-from swarmsim.scenario.compose.reader import DATE, STANDARD_INPUT, KeyPath, resolve
+from swarmsim.scenario.compose.reader import STANDARD_INPUT, KeyPath
+from swarmsim.scenario.compose.scalars import resolve_in_stack
 from .finding import Setting
 
 HIDDEN = "…"
@@ -142,8 +143,7 @@ def format_value(path: KeyPath, value: Any) -> str:
 
 
 def _format_scalar(value: Any) -> str:
-    is_plain = isinstance(value, str) and _PLAIN.fullmatch(value) and resolve(value) == value
-    is_plain = is_plain and not DATE.fullmatch(value)
+    is_plain = isinstance(value, str) and _PLAIN.fullmatch(value) and resolve_in_stack(value) == value
     return value if is_plain else json.dumps(value, ensure_ascii=False, default=str)
 
 

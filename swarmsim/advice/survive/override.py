@@ -7,9 +7,11 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from ruamel.yaml import YAML
+from ruamel.yaml.scalarstring import SingleQuotedScalarString
 
 from swarmsim.advice.findings.excerpts import as_mapping
 from swarmsim.advice.findings.finding import Setting
+from swarmsim.scenario.compose.scalars import resolve_in_stack
 from swarmsim.scenario.files.stamp import Stamp
 from swarmsim.text import printable
 
@@ -32,7 +34,9 @@ def as_text(settings: Iterable[Setting], version: str | None, comments: Sequence
 def _plain(value: Any) -> Any:
     """Convert a value to built-in types. The YAML reader uses subclasses to remember how a value was written."""
     if isinstance(value, dict):
-        return {str(key): _plain(item) for key, item in value.items()}
+        return {_plain(str(key)): _plain(item) for key, item in value.items()}
     if isinstance(value, list):
         return [_plain(item) for item in value]
+    if isinstance(value, str) and type(resolve_in_stack(str(value))) is not str:
+        return SingleQuotedScalarString(value)  # ruamel does not know that Docker reads `08` as a number
     return next((kind(value) for kind in (bool, int, float, str) if isinstance(value, kind)), value)

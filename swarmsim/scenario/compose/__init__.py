@@ -16,7 +16,7 @@ attempts, and does not look up the digest in `service update --image`.
     interpolation.py  substitutes ${VARIABLES}                units.py        durations, sizes, CPUs, commands
     schema.py         checks keys and types by version        short_forms.py  8080:80/udp, data:/var/lib:ro
     decode.py         normalizes alternative forms            env_file.py     env files and other named files
-    merge.py          merges -c base.yml -c more.yml
+    merge.py          merges -c base.yml -c more.yml          scanner.py      YAML syntax (scalars.py: its types)
     convert.py        builds the specs                        export.py       from specs back to Compose keys
 
 `origin.py` finds the file and line of a key, `stand_ins.py` chooses values for unset variables, and `findings.py` lists
@@ -28,6 +28,8 @@ Differences from Docker:
 
 - Docker iterates over Go maps, so its order is random. We list services in file order, which the `deploy` step
   shuffles, and sort everything else that the client sends unsorted.
+- We refuse some YAML that Docker takes: a tab in a `%` directive, a key that is no string in a mapping written
+  directly after `<<`, and files beyond our limits of size, depth and aliases.
 - Variables, including HOME for `~`, come from the scenario's `env:`, never from the shell. Unset ones get a warning.
 - External networks, secrets and configs that a service uses are created first, without the stack's labels, and get a
   warning. The simulated cluster is new, so such a stack could not be deployed otherwise.

@@ -1,9 +1,8 @@
 """Parses stack files and scenario files into plain data, and records the line of every key path.
 
-ruamel.yaml scans and parses, but we resolve scalars ourselves to match Docker (gopkg.in/yaml.v3 `resolve`): only true
-and false are booleans, `0440` and `0o440` are octal, `22:22` is a string, and `1_000` is a number. Scenario files
-contain Compose keys, so they follow the same rules, with two exceptions. A second document is an error, whereas Docker
-ignores it, and a date stays a string, whereas Docker makes it a timestamp.
+A stack file follows the rules of Docker's client: see `scanner.py` for its syntax, and `scalars.py` for its types.
+A scenario file has the syntax of YAML 1.2. It contains Compose keys, so it has Docker's types, except that a date stays
+a string. A second document is an error in a scenario, whereas Docker ignores it.
 A scenario's proposed Raft values are not Compose keys, and keep their spelling: `1.10` is not `1.1`.
 
 A file is UTF-8, or UTF-16 with a byte order mark, which `>` in Windows PowerShell writes. `-` is the standard input.
@@ -16,8 +15,6 @@ Unlike Docker's errors, ours never quote a value, an anchor or a tag: an unquote
 
 from __future__ import annotations
 
-import datetime
-import math
 import os
 import re
 import sys
@@ -40,7 +37,6 @@ from ruamel.yaml.events import (
     SequenceStartEvent,
     StreamEndEvent,
 )
-from ruamel.yaml.scanner import Scanner
 
 from swarmsim.errors import Problem, ScenarioError
 from swarmsim.files import (
@@ -53,6 +49,8 @@ from swarmsim.files import (
     read_start,
 )
 from swarmsim.text import key_without_value
+from .scalars import YAML_TAG, Timestamp, resolve, resolve_in_stack
+from .scanner import MAX_DEPTH, DepthError, ScenarioScanner, StackScanner
 from .yaml_hints import with_yaml_hint
 
 KeyPath = tuple[Any, ...]  # the keys and list indexes that lead to a value, such as ("services", "web", "ports", 0)
@@ -62,16 +60,14 @@ ProblemCallback = Callable[[KeyPath, str], None]  # gets the path and the messag
 MAX_BYTES = MAX_SOURCE_BYTES
 #: The file name that means the standard input, as in Docker's client.
 STANDARD_INPUT = "-"
-#: The maximum nesting depth of lists and mappings, after expanding aliases.
-MAX_DEPTH = 64
 #: The maximum number of nodes that aliases may add.
 MAX_ALIASED = 50_000
 #: The keys of a scenario that list proposed Raft values.
 VALUE_LISTS = ("log", "committed")
 
 _TOO_DEEP = f"nested more than {MAX_DEPTH} levels deep; reduce the nesting"
+_NOT_MERGEABLE = "map merge requires map or sequence of maps as the value"
 _SCALAR, _LIST, _MAP = range(3)
-_YAML_TAG = "tag:yaml.org,2002:"
 _MERGE = object()  # stands for the merge key `<<`
 _NO_KEY = object()  # a mapping's next node is a key, not a value
 
@@ -137,9 +133,9 @@ class _Reader:
         """Return the document's root node, or None if it is empty."""
         try:
             yaml = YAML(typ="safe", pure=True)
-            yaml.Scanner = _Scanner
-            return self._build(yaml.parse(self.text))
-        except _DepthError as error:
+            yaml.Scanner = StackScanner if self.is_stack_file else ScenarioScanner
+            return self._build(yaml.parse(self.text.removeprefix("\ufeff")))
+        except DepthError as error:
             self._fail(error.args[0], _TOO_DEEP)
         except MarkedYAMLError as error:
             self._fail_on_syntax_error(error)
@@ -220,22 +216,29 @@ class _Reader:
             keys[-1] = self._key(parent, node, event)
         else:
             key, line = keys[-1]
+            if key is _MERGE and self.is_stack_file and node.kind == _LIST and isinstance(event, AliasEvent):
+                self._fail(line, f"{_NOT_MERGEABLE}; write the list itself, as in <<: [*first, *second]")
             parent.value.append((key, line, node))
             keys[-1] = _NO_KEY
 
     def _key(self, parent: _Node, node: _Node, event: Any) -> tuple[Any, int]:
-        line = event.start_mark.line + 1
+        line, is_alias = event.start_mark.line + 1, isinstance(event, AliasEvent)
         if node.kind != _SCALAR:
             self._invalid_key = node  # reported once the whole node has been read
-            if isinstance(event, AliasEvent):
+            if is_alias:
                 self._check_key(node)
             return None, line
-        plain = isinstance(event, ScalarEvent) and event.implicit[0]  # unquoted and without a tag
-        key = _MERGE if plain and event.value == "<<" else node.value
+        can_merge = not is_alias and (event.implicit[0] or event.tag == YAML_TAG + "merge")
+        key = _MERGE if can_merge and event.value == "<<" else node.value
+        has_tag = not is_alias and event.tag not in (None, "!", YAML_TAG + "str")
+        if self.is_stack_file and key is not _MERGE and (has_tag or isinstance(key, Timestamp)):
+            self._fail(line, "json: unsupported type: map[interface {}]interface {}; put the key in quotes")
         if parent.key_lines is None:
             parent.key_lines = {}
         # 1, 1.0 and True are the same key in Python, but three different keys in YAML.
         identity = key if isinstance(key, str) or key is _MERGE else (type(key), key)
+        if self.is_stack_file:  # Docker compares how the keys are written
+            identity = (AliasEvent, event.anchor) if is_alias else event.value
         first_line = parent.key_lines.setdefault(identity, line)
         # Detect a duplicate by its line or, if both are on the same line, by `key_lines` not having grown.
         if first_line != line or len(parent.key_lines) == len(parent.value):
@@ -268,31 +271,21 @@ class _Reader:
     def _scalar(self, event: Any) -> _Node:
         line = event.start_mark.line + 1
         text = event.value
-        if event.tag is not None and self._ignores(event.tag):
+        self._check_tag(event, ("str", "int", "float", "bool", "null"))
+        tag = "" if event.tag in (None, "!") else event.tag
+        if tag == YAML_TAG + "str" or (event.style and not tag) or (event.tag == "!" and not self.is_stack_file):
             return _Node(_SCALAR, line, text)
-        if event.tag is not None:
-            self._check_tag(event, ("str", "int", "float", "bool", "null"))
-            plain = event.tag != _YAML_TAG + "str" and event.tag != "!"
-        else:
-            plain = event.implicit[0]
-        if not plain:
-            return _Node(_SCALAR, line, text)
-        value = resolve(text)
-        # `value is text` means that `resolve` left it a string.
-        if self.is_stack_file and value is text and DATE.fullmatch(text):
-            value = _format_date(text)
+        try:
+            value = resolve_in_stack(text, tag) if self.is_stack_file else resolve(text)
+        except ValueError:
+            self._fail(line, "yaml: cannot decode the value as its tag says; remove the tag, or put both in quotes")
         return _Node(_SCALAR, line, value, "" if value is None else text)
 
     def _check_tag(self, event: Any, known: tuple[str, ...]) -> None:
-        tag = event.tag
-        if tag is None or tag == "!" or tag in [_YAML_TAG + k for k in known] or self._ignores(tag):
+        if self.is_stack_file or event.tag in (None, "!") or event.tag in [YAML_TAG + k for k in known]:
             return
         text = "a value that starts with ! has a tag, which is not supported; remove it, or put the value in quotes"
         self._fail(event.start_mark.line + 1, text)
-
-    def _ignores(self, tag: str) -> bool:
-        """Return True for a local tag such as `!reset` or `!override`, which Docker's parser skips."""
-        return self.is_stack_file and tag.startswith("!") and len(tag) > 1
 
     # -- nodes to data --
     def _expand(self, node: _Node, path: KeyPath, depth: int) -> Any:
@@ -339,7 +332,7 @@ class _Reader:
         maps = [item for _, item in node.value] if node.kind == _LIST else [node]
         for source in maps:
             if source.kind != _MAP:
-                self._fail(line, "map merge requires map or sequence of maps as the value; write <<: *name")
+                self._fail(line, f"{_NOT_MERGEABLE}; write <<: *name")
             self._count(len(source.value))
             yield from ((k, at, child) for k, at, child in source.value if k is not _MERGE)
             for key, at, child in source.value:
@@ -365,46 +358,12 @@ class _Reader:
         start = error.context_mark.line + 1 if error.context_mark else line
         rows = ((text, fix) for pattern, text, fix in _SYNTAX_ERRORS if re.search(pattern, f"{context}: {problem}"))
         message, hint = next(rows, ("could not find what should be here", ""))
-        if "'\\t'" in problem and _ends_with_plain_scalar(self.text.splitlines()[: line - 1]):
-            message = "found a tab character that violates indentation"
         prefix = f"yaml: line {line}" if self.is_stack_file else "invalid YAML"
         prose = _leading_prose_line(self.text)
         if prose and prose < line:
             self._fail(prose, f"{prefix}: {message}; line {prose} is text without a key, so comment it out with #")
         hint = hint.format(start=start) if hint else "compare this line with the one before it"
         self._fail(line, f"{prefix}: {message}; {hint}")
-
-
-class _DepthError(Exception):
-    """The scanner found too many open brackets. The argument is the line."""
-
-
-class _Scanner(Scanner):
-    """A ruamel scanner that, like libyaml's scanner.c, treats tabs as spaces wherever no key can start."""
-
-    def fetch_flow_collection_start(self, *args: Any, **kwargs: Any) -> None:
-        # The scanner reads far ahead of the parser, and each token takes longer with every open bracket.
-        if self.flow_level >= MAX_DEPTH:
-            raise _DepthError(self.reader.line + 1)
-        super().fetch_flow_collection_start(*args, **kwargs)
-
-    def scan_to_next_token(self) -> Any:
-        while True:
-            super().scan_to_next_token()
-            if self.reader.peek() != "\t" or (self.allow_simple_key and not self.flow_level):
-                return
-            self.reader.forward()
-
-    def scan_plain_spaces(self, indent: Any, start_mark: Any) -> Any:
-        peek, length = self.reader.peek, 0
-        while peek(length) in " \t":
-            length += 1
-        if length and peek(length) not in "\0\r\n\x85\u2028\u2029":
-            blanks = self.reader.prefix(length)
-            self.reader.forward(length)
-            return [blanks]
-        self.reader.forward(length)
-        return super().scan_plain_spaces(indent, start_mark)
 
 
 def _is_empty(event: Any) -> bool:
@@ -421,17 +380,20 @@ def _leading_prose_line(text: str) -> int:
     return 0
 
 
-def _ends_with_plain_scalar(lines: list[str]) -> bool:
-    """Return True if the last non-empty line ends with a plain scalar, which could continue on the next line."""
-    last = next((line.strip() for line in reversed(lines) if line.strip()), "")
-    return bool(last) and "#" not in last and last[-1] not in ":\"'>|-]},[{"
-
-
 _BAD_START = "found character that cannot start any token"
+_ANCHOR_HINT = "name anchors with only a to z, A to Z, digits, _ and -, and quote values that start with & or *"
+_NO_TABS = "indent with spaces, not with tabs"
 #: Each row has a pattern for ruamel's context and problem, libyaml's message for the same error, and a suggested fix.
 _SYNTAX_ERRORS = [
-    (r"found character '\\t'", _BAD_START, "indent with spaces, not with tabs"),
+    (r"tab in a plain", "found a tab character that violates indentation", _NO_TABS),
+    (r"tab in a block", "found a tab character where an indentation space is expected", _NO_TABS),
+    (r"invalid Unicode", "found invalid Unicode character escape code", "write the character itself"),
+    (r"found character '\\t'", _BAD_START, _NO_TABS),
     (r"found character '%'", _BAD_START, "quote values that start with %"),
+    (r"flow sequence.*got '\?'", "did not find expected ',' or ']'", "quote values that contain ?"),
+    (r"flow mapping.*got '\?'", "did not find expected ',' or '}'", "quote values that contain ?"),
+    (r"flow node.*found ':'", "did not find expected node content", "quote values that start with :"),
+    (r"unknown escape character '/'", "found unknown escape character", "write / without the backslash"),
     (r"found character '", _BAD_START, "quote values that start with this character"),
     (
         r"flow sequence.*(expected ',' or '\]'|end of stream|<stream end>)",
@@ -461,71 +423,10 @@ _SYNTAX_ERRORS = [
     (r"simple key", "could not find expected ':'", "write key: value"),
     (r"block scalar", "did not find expected comment or line break", "quote values that start with > or |"),
     (r"document start", "did not find expected <document start>", "fix the indentation of this line"),
-    (r"(anchor|alias)", "did not find expected alphabetic or numeric character", "quote values that start with & or *"),
+    (r"(anchor|alias)", "did not find expected alphabetic or numeric character", _ANCHOR_HINT),
     (r"\btag\b|URI", "found an invalid tag", "quote values that start with !"),
     (r"directive", "found an invalid directive", "quote lines that start with %"),
 ]
-
-
-# ---- resolving plain scalars -----------------------------------------------------------------------------
-
-_KEYWORDS: dict[str, Any] = {
-    **dict.fromkeys(("", "~", "null", "Null", "NULL")),
-    **dict.fromkeys(("true", "True", "TRUE"), True),
-    **dict.fromkeys(("false", "False", "FALSE"), False),
-    **dict.fromkeys((".nan", ".NaN", ".NAN"), float("nan")),
-    **dict.fromkeys((".inf", ".Inf", ".INF", "+.inf", "+.Inf", "+.INF"), float("inf")),
-    **dict.fromkeys(("-.inf", "-.Inf", "-.INF"), float("-inf")),
-}
-_NUMBER_STARTS = frozenset("0123456789+-.")
-_INT = re.compile(r"[-+]?(?:0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|[1-9][0-9]*|0)")
-_FLOAT = re.compile(r"[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?")
-DATE = re.compile(r"\d{4}-\d{1,2}-\d{1,2}")
-#: Longer numbers cannot be 64-bit integers, and Python refuses to parse very long ones.
-_MAX_DIGITS = 80
-
-
-def resolve(text: str) -> Any:
-    """Resolve an unquoted scalar to a string, a number, a boolean or None (yaml.v3 resolve.go)."""
-    if text in _KEYWORDS:
-        return _KEYWORDS[text]
-    if text[0] not in _NUMBER_STARTS:
-        return text
-    plain = text.replace("_", "")
-    if _INT.fullmatch(plain) and len(plain) <= _MAX_DIGITS:
-        number = _integer(plain)
-        if -(1 << 63) <= number < 1 << 64:  # it fits Go's int64 or uint64
-            return number
-    if not _FLOAT.fullmatch(plain):
-        return text
-    real = float(plain)
-    if plain.endswith("0") and "." in plain:
-        real = SpelledFloat(plain)
-        real.written = text
-    return real if math.isfinite(real) else text
-
-
-class SpelledFloat(float):
-    """A float that remembers its spelling, because `3.10` parses as 3.1 but may have been meant as a string."""
-
-    written: str
-
-
-def _integer(text: str) -> int:
-    """Parse an integer like Go's strconv.ParseInt with base 0, where a leading 0 means octal."""
-    digits = text.lstrip("+-").lower()
-    if digits[:2] in ("0x", "0b", "0o"):
-        return int(text, 0)
-    return int(text, 8 if digits[0] == "0" else 10)
-
-
-def _format_date(text: str) -> str:
-    """Format a date as Go prints a time.Time, which is what Docker's parser makes of it."""
-    try:
-        day = datetime.date(*map(int, text.split("-")))
-    except ValueError:
-        return text
-    return f"{day.isoformat()} 00:00:00 +0000 UTC"
 
 
 # ---- bytes -----------------------------------------------------------------------------------------------

@@ -21,6 +21,7 @@ from swarmsim.api.values import is_number
 from swarmsim.text import closest_match, format_names, key_without_value, misspelled_names
 from . import short_forms, units
 from .reader import KeyPath, ProblemCallback
+from .scalars import Timestamp
 
 NEWEST_MINOR = 13
 
@@ -215,6 +216,9 @@ class _SchemaChecker:
         if isinstance(value, float) and not math.isfinite(value):
             text = f"json: unsupported value: {units.format_scalar(value)}"
             self.report(path, f"{text}; put it in quotes if you mean a string")
+        elif isinstance(value, Timestamp) and "number" not in rule.types and "extra_hosts" not in path:
+            text = "expected type 'string', got unconvertible type 'time.Time'"
+            self.report(path, f"{dotted(path)} {text}; put the date in quotes")
         elif rule.check is not None:
             try:
                 rule.check(value)

@@ -15,7 +15,8 @@ from typing import Any
 
 from swarmsim.errors import Problem, ScenarioError
 from swarmsim.text import printable
-from .reader import MAX_DEPTH, KeyPath, line_in, read_yaml
+from .reader import KeyPath, line_in, read_yaml
+from .scanner import MAX_DEPTH
 from .schema import NEWEST_MINOR
 
 LineLookup = Callable[[KeyPath], int]

@@ -8,7 +8,8 @@ from contextlib import suppress
 from typing import Any
 
 from swarmsim.errors import LineFix, ScenarioError
-from ..compose.reader import KeyPath, SpelledFloat, parse_yaml
+from ..compose.reader import KeyPath, parse_yaml
+from ..compose.scalars import SpelledFloat
 from ..files.writer import as_flow
 
 #: What replaces each part: one value, several for an expectation that is split, or none for a key that is moved.

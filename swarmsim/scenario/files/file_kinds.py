@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 from typing import Any, Literal
 
 from swarmsim.errors import ScenarioError
 from swarmsim.files import encoding_of, read_start
 from swarmsim.text import closest_match
-from ..compose.reader import read_text, read_yaml
+from ..compose.reader import Lines, parse_yaml, read_text
 from ..language.schema import COMPOSE_KEYS
 
 _RUN_KEYS = (
@@ -35,7 +36,19 @@ FileKind = Literal["scenario", "stack", "other"]
 
 def is_stack(path: str) -> bool:
     """Return True if the file is a stack file. Raise `ScenarioError` if it is not valid YAML."""
-    return is_stack_data(read_yaml(path, version="1.1")[0])
+    return is_stack_data(parse_by_kind(read_text(path), path)[0])
+
+
+def parse_by_kind(text: str, file: str) -> tuple[Any, Lines]:
+    """Parse a text with Docker's YAML rules, unless it is no stack file and needs the rules of a scenario."""
+    try:
+        return parse_yaml(text, file=file, version="1.1")
+    except ScenarioError:
+        with suppress(ScenarioError):
+            data, lines = parse_yaml(text, file=file)
+            if not is_stack_data(data):
+                return data, lines
+        raise
 
 
 def is_stack_data(data: Any) -> bool:
@@ -65,7 +78,7 @@ def kind_of(path: str) -> FileKind:
 def _top_keys(path: str) -> list[str]:
     """Return the file's top-level keys. If it is not valid YAML, return everything that looks like one."""
     try:
-        data, _ = read_yaml(path, version="1.1")
+        data, _ = parse_by_kind(read_text(path), path)
     except ScenarioError:
         try:
             return _TOP_KEY.findall(read_text(path))

@@ -148,7 +148,7 @@ class Overrides:
         from ..compose.reader import read_yaml
 
         for file in filter(os.path.isfile, self.over):
-            if is_times_file(read_yaml(file)[0]):
+            if is_times_file(read_yaml(file, version="1.1")[0]):
                 raise SwarmsimError(
                     f"-c {file}: a scenario or an imported swarm takes no times file; `swarmsim import` measures the "
                     "times itself, so import the swarm again, or copy each service's times to x-sim: {measured: ...}"

@@ -15,9 +15,10 @@ from typing import Any
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError, display_path
 from swarmsim.text import describe_value
 from ..compose.interpolation import Use, shell_hint, uses_in
-from ..compose.reader import line_in, parse_yaml, read_text, read_yaml
+from ..compose.reader import line_in, read_text, read_yaml
 from ..compose.stand_ins import is_decisive, stand_in_values
 from ..deployment.deploys import files_deployed
+from ..files.file_kinds import parse_by_kind
 from ..files.hidden_values import hide, placeholder_for
 from ..language.written_entries import written_entries
 from .overrides import Overrides
@@ -170,7 +171,7 @@ def _uses_in_file(file: str) -> Sequence[Use]:
 def _uses_in_text(text: str, file: str) -> Sequence[Use]:
     if "$" not in text:
         return ()
-    data, lines = parse_yaml(text, file=file, version="1.1")
+    data, lines = parse_by_kind(text, file)
     return uses_in(data, (), file, line_in(lines))
 
 

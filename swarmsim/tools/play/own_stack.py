@@ -12,12 +12,12 @@ from typing import Any, NamedTuple
 
 from swarmsim.scenario.compose import load_stack
 from swarmsim.scenario.compose.interpolation import uses_in
-from swarmsim.scenario.compose.reader import line_in, parse_yaml
+from swarmsim.scenario.compose.reader import line_in
 from swarmsim.scenario.compose.source import Source
 from swarmsim.scenario.compose.stand_ins import stand_in_values
 from swarmsim.scenario.deployment.deploys import stack_name
 from swarmsim.scenario.deployment.placement_check import unmet_constraint_warnings
-from swarmsim.scenario.files.file_kinds import is_stack_data
+from swarmsim.scenario.files.file_kinds import is_stack_data, parse_by_kind
 from swarmsim.scenario.language.schema import as_list
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.variables import is_shown
@@ -83,7 +83,7 @@ def read_own_stack(text: str, file: str, given: Mapping[str, str], name: str = "
     check_length(text)
     file = file.replace("\\", "/").rpartition("/")[2] or f"{name or DEFAULT_NAME}.yml"
     with with_line_numbers():
-        content, lines = parse_yaml(text, file=file, version="1.1")
+        content, lines = parse_by_kind(text, file)
         if not is_stack_data(content):
             return None
         uses = uses_in(content, (), file, line_in(lines))

@@ -10,6 +10,7 @@ import pytest
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.compose import parse_yaml, read_yaml
 from swarmsim.scenario.compose.reader import MAX_BYTES
+from swarmsim.scenario.compose.scalars import Timestamp
 
 
 def parse(text: str, version: str = "1.1") -> Any:
@@ -40,7 +41,7 @@ def error_of(text: str, version: str = "1.1") -> str:
         ("'5'", "5"),
         ("12345678901234567890", 12345678901234567890),
         ("99999999999999999999", 1e20),
-        ("2020-01-01", "2020-01-01 00:00:00 +0000 UTC"),
+        ("2020-01-01", Timestamp("2020-01-01 00:00:00 +0000 UTC")),
         ("<<", "<<"),
     ],
 )
@@ -102,8 +103,8 @@ def test_changing_parsed_data_does_not_affect_the_next_parse() -> None:
         ("a: [1, 2\nb: 3\n", "did not find expected ',' or ']'; close the [ of line 1"),
         ("a: *nobody\n", "f.yml:1: yaml: unknown anchor '…' referenced"),
         ("a: {<<: 5}\n", "map merge requires map or sequence of maps as the value"),
-        ("a: !!float2 b\n", "f.yml:1: a value that starts with ! has a tag, which is not supported"),
-        ("a: 1\n \tb: 2\n", "found a tab character that violates indentation; indent with spaces"),
+        ("a: !!float b\n", "f.yml:1: yaml: cannot decode the value as its tag says"),
+        ("a: 1\n\tb: 2\n", "found a tab character that violates indentation; indent with spaces"),
         ("a: {{.Node.Hostname}}\n", "yaml: invalid map key; use a string as the key, or quote values"),
         ("? {x: [1, yes, true]}\n: b\n", "invalid map key"),
         ("a: !b!c\n", "found an invalid tag; quote values that start with !"),
