@@ -2,7 +2,8 @@
 
 The engine probes a container at a fixed interval, and more often during its start period. The first successful probe
 makes the container healthy. `retries` consecutive failures make it unhealthy, not counting failures during the start
-period. Here, a probe takes no time.
+period. Here, a probe takes no time unless the container hangs. It then waits for an answer until its `timeout`, and the
+next interval starts after that.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ from .values import Micros
 
 DEFAULT_INTERVAL: Micros = 30_000_000
 DEFAULT_START_INTERVAL: Micros = 5_000_000
+DEFAULT_TIMEOUT: Micros = 30_000_000
 DEFAULT_RETRIES = 3
 _DEFAULT_CHECK = HealthConfig()
 
@@ -88,11 +90,12 @@ class HealthProbes:
 
     def __init__(self, check: HealthConfig) -> None:
         self.health = Health.STARTING
+        self.timeout = check.timeout or DEFAULT_TIMEOUT
         self._interval = check.interval or DEFAULT_INTERVAL
         self._start_interval = check.start_interval or DEFAULT_START_INTERVAL
         self._start_period = check.start_period or 0
         self._retries = check.retries or DEFAULT_RETRIES
-        self._last_probe: Micros = 0
+        self._last_probe: Micros = 0  # when it ended
         self._failures = 0
 
     @classmethod
@@ -100,14 +103,14 @@ class HealthProbes:
         """Return the state at `age` of a container whose probes have succeeded since `ready_after`."""
         probes = cls(check)
         while probes.health is Health.STARTING and (due := probes.next_after(probes._last_probe)) < age:
-            probes.record(due, passed=due >= ready_after)
+            probes.record(due, due, passed=due >= ready_after)
         return probes
 
-    @property
-    def max_detection_time(self) -> Micros:
-        """The longest time for which probes can fail before the container becomes unhealthy."""
-        starting = self._start_period + self._start_interval if self.health is Health.STARTING else 0
-        return starting + self._retries * self._interval
+    def max_detection_time(self, hangs: bool) -> Micros:
+        """Return the longest time for which probes can fail before the container becomes unhealthy."""
+        probe = self.timeout if hangs else 0
+        starting = self._start_period + self._start_interval + probe if self.health is Health.STARTING else 0
+        return starting + self._retries * (self._interval + probe)
 
     def next_after(self, age: Micros) -> Micros:
         """Return the time of the next probe that has not been recorded, which is at `age` or later."""
@@ -115,11 +118,12 @@ class HealthProbes:
             return self._last_probe + self._start_interval
         return self._last_probe + max(_ceil_div(age - self._last_probe, self._interval), 1) * self._interval
 
-    def record(self, age: Micros, passed: bool) -> Health:
-        self._last_probe = age
+    def record(self, began: Micros, ended: Micros, passed: bool) -> Health:
+        """Record a probe. Its start decides whether a failure counts, and its end when the next probe is due."""
+        self._last_probe = ended
         if passed:
             self.health, self._failures = Health.HEALTHY, 0
-        elif self.health is not Health.STARTING or age >= self._start_period:
+        elif self.health is not Health.STARTING or began >= self._start_period:
             self._failures += 1
             if self._failures >= self._retries:
                 self.health = Health.UNHEALTHY

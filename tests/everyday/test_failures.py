@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 import swarmsim
 from swarmsim.api.health import Health, HealthProbes, first_verdict
 from swarmsim.api.specs import HealthConfig
-from swarmsim.trace.events import ContainerHealthChanged, OutOfMemory, PullDenied
+from swarmsim.trace.events import ContainerFailing, ContainerHealthChanged, OutOfMemory, PullDenied
 from .world import SHIPPED, on, page, run, service, serving, times, verdict
 
 CHECK = {"healthcheck": {"test": ["CMD", "probe"], "interval": "5s", "retries": 3}}
@@ -37,12 +37,61 @@ def test_single_probes_agree_with_the_computed_verdict(
     assert HealthProbes.at_age(check, able, after + 1).health is health
 
 
-def test_a_container_is_unhealthy_at_the_third_failed_probe_and_is_replaced() -> None:
-    result = run({"web": service(more=CHECK)}, {"at": "20s", "unhealthy": "web"})
+def checked(**keys: Any) -> dict[str, Any]:
+    return {"healthcheck": CHECK["healthcheck"] | keys}
+
+
+@pytest.mark.parametrize(("keys", "timeout"), [({}, 30), ({"timeout": "1s"}, 1), ({"timeout": "10m"}, 600)])
+def test_a_hung_container_is_replaced_when_its_third_probe_has_timed_out(keys: dict[str, str], timeout: int) -> None:
+    result = run({"web": service(more=checked(**keys))}, {"at": "20s", "unhealthy": "web"})
 
     healthy = times(result, ContainerHealthChanged, health="healthy")[0]
-    assert times(result, ContainerHealthChanged, health="unhealthy") == [pytest.approx(healthy + 25)]
+    assert times(result, ContainerHealthChanged, health="unhealthy") == [pytest.approx(healthy + 25 + 3 * timeout)]
     assert (serving(result, "web", 19), serving(result, "web", 20), serving(result, "web")) == (1, 0, 1)
+    assert result.passed
+
+
+@pytest.mark.parametrize(("length", "is_replaced"), [("34s", False), ("36s", True)])
+def test_a_waiting_probe_passes_if_the_hang_ends_before_its_timeout(length: str, is_replaced: bool) -> None:
+    result = run({"web": service(more=checked(retries=1))}, {"at": "steady + 100ms", "unhealthy": "web", "for": length})
+
+    assert bool(times(result, ContainerHealthChanged, health="unhealthy")) == is_replaced
+
+
+def test_a_waiting_probe_is_answered_as_soon_as_the_hang_ends() -> None:
+    result = run({"web": service(more=CHECK, pull="0s")}, {"at": "2s", "unhealthy": "web", "for": "15s"})
+
+    assert times(result, ContainerHealthChanged, health="healthy") == [17]
+
+
+def test_a_probe_that_begins_in_the_start_period_does_not_count_although_it_ends_later() -> None:
+    web = service(more=checked(start_period="10s", interval="7s", timeout="20s", retries=1), pull="0s")
+    result = run({"web": web}, {"at": "2s", "unhealthy": "web"})
+
+    started = times(result, ContainerHealthChanged, health="starting")[0]
+    assert times(result, ContainerHealthChanged, health="unhealthy") == [pytest.approx(started + 5 + 20 + 7 + 20)]
+
+
+def test_probes_fail_at_once_if_only_a_needed_service_is_missing() -> None:
+    services = {"db": service(), "web": service(more=CHECK, needs={"db": "unhealthy"})}
+    result = run(services, {"at": "20s", "scale": "db", "replicas": 0}, duration="60s")
+
+    lost = next(at for at in times(result, ContainerFailing) if at >= 20)
+    assert 10 < times(result, ContainerHealthChanged, health="unhealthy")[0] - lost <= 15
+
+
+@pytest.mark.slow
+@seed(1)
+@given(st.lists(st.integers(1, 40), min_size=5, max_size=5), st.integers(1, 3))
+def test_a_hang_is_noticed_within_the_time_that_the_bounds_allow(seconds: list[int], retries: int) -> None:
+    keys = ("interval", "timeout", "start_period", "start_interval", "at")
+    check = {key: f"{value}s" for key, value in zip(keys, seconds, strict=True)}
+    hang = {"at": check.pop("at"), "unhealthy": "web"}
+    result = run({"web": service(more=checked(**check, retries=retries), pull="0s")}, hang, cluster={"managers": 1})
+
+    [failing] = result.trace.of(ContainerFailing)
+    [noticed] = times(result, ContainerHealthChanged, health="unhealthy")
+    assert noticed <= (failing.at + failing.event.within) / 1e6
     assert result.passed
 
 

@@ -11,7 +11,7 @@ from swarmsim.errors import ScenarioError
 from swarmsim.trace.events import ContainerStarted
 from .world import on, page, run, service, serving, times, verdict
 
-CHECK = {"healthcheck": {"test": ["CMD", "probe"], "interval": "2s", "retries": 2}}
+CHECK = {"healthcheck": {"test": ["CMD", "probe"], "interval": "2s", "timeout": "1s", "retries": 2}}
 ON_NAS = {"volumes": ["/mnt/nas/files:/data"]}
 STORAGE_OUTAGE = {"at": "10s", "storage": "nodes", "for": "40s"}
 VOLUMES = {"nfs": {"driver_opts": {"type": "nfs", "o": "addr=nas", "device": ":/export/media"}}, "local": {}}

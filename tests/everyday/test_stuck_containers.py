@@ -13,7 +13,7 @@ from .world import page, run, service, serving, times, verdict
 
 UPDATE = {"at": "20s", "update": "db", "image": "app:2"}
 STUCK = {"at": "19s", "unkillable": "db"}
-CHECK = {"healthcheck": {"test": ["CMD", "probe"], "interval": "2s", "retries": 2}}
+CHECK = {"healthcheck": {"test": ["CMD", "probe"], "interval": "2s", "timeout": "1s", "retries": 2}}
 #: The agent sends SIGTERM one second after the update.
 SIGTERM = 21
 

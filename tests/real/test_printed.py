@@ -33,11 +33,19 @@ def test_the_lab_can_record_the_scenario_again_and_each_real_end_state_occurs(fi
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("name", ["availability/hang-long-timeout", "combined/health-checks-and-hangs"])
+def test_a_hung_container_is_noticed_as_late_as_on_real_docker(name: str) -> None:
+    times = [time for result in results_of(RECORDINGS / f"{name}.yaml") for time in result.durations]
+
+    assert times and all(time.is_within for time in times)
+
+
+@pytest.mark.slow
 def test_most_printed_times_agree() -> None:
     results = [result for file in FILES for result in results_of(file)]
     times = [duration for result in results for duration in result.durations]
 
-    assert len(times) >= 28
+    assert len(times) >= 30
     assert sum(time.is_within for time in times) >= MIN_AGREEMENT * len(times), [*map(list, map(misses, results))]
 
 

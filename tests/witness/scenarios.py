@@ -48,7 +48,8 @@ def _web(rng: Random) -> Keys:
     if rng.random() < 0.6:
         web["ports"] = ["80:80"]
     if rng.random() < 0.35:
-        web["healthcheck"] = {"test": ["CMD", "true"], "interval": rng.choice(["2s", "5s"]), "start_period": "10s"}
+        interval = rng.choice(["2s", "5s"])
+        web["healthcheck"] = {"test": ["CMD", "true"], "interval": interval, "timeout": "1s", "start_period": "10s"}
     if rng.random() < 0.3:
         deploy["restart_policy"] = rng.choice([{"delay": "0s"}, {"delay": "12s"}, {"condition": "none"}])
     if rng.random() < 0.25:

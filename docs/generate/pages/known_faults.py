@@ -33,7 +33,6 @@ RUNS = """\
   If a file expects `update: paused`, convergence can pass while a replica of that service is still starting.
 - **Explanations** can describe a long wait by one of its moments.
   They can name the fault that began an outage, and leave out a later one that made it last.
-  The table of an outage counts the stop of an unhealthy container as part of the time in which it hung.
   If `recover` brings back only some nodes of a fault, a cause still gives the length of the whole fault.
 - **`test --mutate`** may report that a count with `until` a moment cannot fail, although it can.
 - **Repeated entries.** An expectation is judged for every repetition, but its PASS shows the time of the last one

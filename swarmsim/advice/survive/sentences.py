@@ -73,6 +73,7 @@ _ACTIONS = {
     "restart_policy.delay": "restart a container after {}",
     "healthcheck.start_period": "give the health check a start period of {}",
     "healthcheck.interval": "run the health check every {}",
+    "healthcheck.timeout": "let a probe of the health check fail after {}",
 }
 
 

@@ -128,7 +128,7 @@ WORDINGS = {
         "deploy.replicas",
         "",
         "The service is degraded for longer than `--within`. Depending on which phase is slow, change the "
-        "update's `order`, the restart `delay`, or the health check's `start_period` and `interval`.",
+        "update's `order`, the restart `delay`, or the health check's `start_period`, `interval` and `timeout`.",
     ),
     Cause.KILLED: Wording(
         "stop_grace_period",

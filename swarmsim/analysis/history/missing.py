@@ -10,6 +10,7 @@ Each period is charged to the obstacle whose end let the recovery go on, which o
 - An image is pulled during the restart delay and the wait for the old task. Whichever ends last gets the time.
   Nothing is pulled while the new task's node is off or frozen.
 - A task that is held back on a node already marked DOWN counts as waiting for that node.
+- A container that hangs counts as stopping once it is unhealthy.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from typing import NamedTuple
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import ContainerExited, NodeFailedTask, NodeLeft, TaskChanged
+from swarmsim.trace.events import ContainerExited, ContainerHealthChanged, NodeFailedTask, NodeLeft, TaskChanged
 from swarmsim.trace.routes import Obstacle
 from . import History
 from .downtime import MIN_UPTIME, ServiceOutage
@@ -157,7 +158,7 @@ def main_phase(history: History, name: str, outage: ServiceOutage) -> Phase | No
 def _stretches(history: History, name: str, outage: ServiceOutage) -> list[Phase]:
     """Return a phase for each uninterrupted wait. An interruption of a few milliseconds counts as part of the wait."""
     phases: list[Phase] = []
-    for period, status in outage_statuses(history, name, Period(outage.since, outage.until)):
+    for period, status in _with_stops(history, outage_statuses(history, name, Period(outage.since, outage.until))):
         phrase = status.with_names(status.reason.phrase)
         phase = Phase(status.phase, status.reason, period.length, phrase, period.until, status)
         if status.is_unnoticed:
@@ -174,6 +175,18 @@ def _stretches(history: History, name: str, outage: ServiceOutage) -> list[Phase
             phase = last._replace(length=last.length + phase.length, until=period.until, status=latest)
         phases.append(phase)
     return phases
+
+
+def _with_stops(history: History, parts: Iterator[tuple[Period, Status]]) -> Iterator[tuple[Period, Status]]:
+    """Divide each hang at the time when the container became unhealthy, after which its agent stops it."""
+    for (since, until), status in parts:
+        if status.reason is Reason.HANGING:
+            health = history.replicas.tasks[status.event.event.task].latest.get(ContainerHealthChanged)
+            if health and health.event.health == "unhealthy" and health.at < until:
+                if since < health.at:
+                    yield Period(since, health.at), status
+                since, status = max(since, health.at), Status(Reason.STOPPING, health)
+        yield Period(since, until), status
 
 
 def _totals(phases: list[Phase]) -> list[Phase]:

@@ -12,12 +12,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from swarmsim.api.health import DEFAULT_INTERVAL, DEFAULT_RETRIES, health_check
+from swarmsim.api.health import DEFAULT_INTERVAL, DEFAULT_RETRIES, DEFAULT_TIMEOUT, health_check
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerSpec
 from swarmsim.api.values import Micros, format_duration, format_size
 from swarmsim.scenario.compose.measured import MEASURED
 from swarmsim.scenario.compose.origin import x_sim_settings
-from swarmsim.trace.events import ContainerExited, FaultEnded, FaultStarted, RestartScheduled
+from swarmsim.trace.events import ContainerExited, ContainerNotKilled, FaultEnded, FaultStarted, RestartScheduled
 from ..checks.result import RunResult
 from ..history import ServiceOutage
 from ..history.downtime import MIN_UPTIME
@@ -139,6 +139,8 @@ def _stop(result: RunResult, name: str, period: Period) -> Iterator[str]:
     exits = (r for r in result.trace.of(ContainerExited) if period.since < r.at <= period.until)
     last = max((r for r in exits if r.event.service == name), default=None)
     if last and last.event.signalled_at is not None and (container := result.container_specs.get(last.event.task)):
+        if any(r.event.task == last.event.task for r in result.trace.of(ContainerNotKilled)):
+            return  # it survived SIGKILL, so the end of that fault decided
         if last.at - last.event.signalled_at >= container.stop_grace:
             yield f"stop_grace_period: {format_duration(container.stop_grace)}"
         else:
@@ -152,6 +154,8 @@ def _health(result: RunResult, name: str, container: ContainerSpec, phase: Phase
             yield "healthcheck (none)"
     elif phase.reason is Reason.HANGING or phase.status.event.event.health == "unhealthy":
         yield f"healthcheck.interval: {format_duration(check.interval or DEFAULT_INTERVAL)}"
+        if phase.reason is Reason.HANGING:
+            yield f"healthcheck.timeout: {format_duration(check.timeout or DEFAULT_TIMEOUT)}"
         yield f"healthcheck.retries: {check.retries or DEFAULT_RETRIES}"
     else:
         key, interval = last_probe_interval(check, waited)

@@ -35,7 +35,7 @@ class Program:
         self._started_at = container.started_at
         self._problems: dict[str, tuple[str, int]] = {}  # missing service or fault -> (reaction, event's seq)
         self.hangs: set[str] = set()  # the problems that also keep it from handling signals
-        self.on_resume: list[Callable[[], None]] = []  # called when it no longer hangs
+        self.on_resume: list[Callable[[], object]] = []  # called when it no longer hangs
         self._recovery_seq = 0  # the seq of its last ContainerRecovered event
         self._probing = False
         check = health_check(container.spec.spec.container)
@@ -63,7 +63,7 @@ class Program:
         if reaction == EXIT:
             within = self.engine.draw_duration("needs", self.container.spec, self.behaviour.needs_timeout)
         elif reaction == UNHEALTHY and self._probes is not None:
-            within = self._probes.max_detection_time
+            within = self._probes.max_detection_time(bool(self.hangs))
         self._add_problem(key, needs, reaction, within, self.behaviour.exit or 1, cause)
         if reaction != FAIL:
             self._schedule_probe()
@@ -111,11 +111,18 @@ class Program:
     def _schedule_probe(self) -> None:
         if self._probes is not None and not self._probing and self.engine.is_probing(self.container):
             self._probing = True
-            self.env.timeout(self._probes.next_after(self._age) - self._age).callbacks.append(self._probe)
+            due = self._probes.next_after(self._age)
+            self.env.timeout(due - self._age).callbacks.append(lambda _: self._probe(due))
 
-    def _probe(self, _: object) -> None:
+    def _probe(self, began: Micros) -> None:
+        """Run the probe that began at this age. While the program hangs, it waits for an answer until its timeout."""
         container, probes = self.container, self._probes
         assert probes is not None
+        if self.hangs and (left := began + probes.timeout - self._age):
+            resumed = self.env.event()
+            self.on_resume.append(resumed.succeed)
+            (resumed | self.env.timeout(left)).callbacks.append(lambda _: self._probe(began))
+            return
         self._probing = False
         if not self.engine.is_probing(container) or container.health is Health.UNHEALTHY:
             return
@@ -123,7 +130,7 @@ class Program:
         failing = (problem for key, problem in self._problems.items() if key != KNOWN_FAILURE)
         problem_seq = next((seq for reaction, seq in failing if reaction != FAIL), 0)
         passed = not problem_seq and self._age >= container.healthy_after
-        health = probes.record(self._age, passed)
+        health = probes.record(began, self._age, passed)
         if health is not container.health:
             self.engine.set_health(container, health, problem_seq or self._recovery_seq or container.start_event)
         if not passed:

@@ -264,6 +264,27 @@ def test_a_long_wait_for_the_first_probe_is_fixed_whatever_the_failure(survive: 
     assert (fix["changes"][0]["change"], fix["removes"]) == ("start_period: 30s", True)
 
 
+@pytest.mark.parametrize(("timeout", "code"), [({}, 1), ({"timeout": "5s"}, 0)])
+def test_the_timeout_of_a_probe_counts_towards_the_limit(timeout: dict[str, str], code: int, survive: Survive) -> None:
+    app = {"healthcheck": {"test": "check", "interval": "5s", **timeout}}
+
+    assert survive({"app": app}, "--within 60s --failure unhealthy").code == code
+
+
+def test_a_hang_that_is_noticed_late_gets_a_shorter_timeout_as_a_manual_fix(survive: Survive) -> None:
+    app = {"healthcheck": {"test": "check", "interval": "5s"}, "deploy": {"replicas": 2}}
+
+    fix = survive({"app": app}, "--within 60s --failure unhealthy").findings["slow-recovery", "app"]["fixes"][0]
+
+    assert (fix["changes"][0]["change"], fix["removes"], fix["written"]) == ("timeout: 5s", True, False)
+
+
+def test_the_proposed_health_check_replaces_a_hung_container_within_a_minute(survive: Survive) -> None:
+    fix = survive({"app": {}}, "--failure unhealthy").findings["no-healthcheck", "app"]["fixes"][0]
+
+    assert float(fix["after"].split()[-2]) < 60
+
+
 def test_paused_rollback_is_fixed_with_failure_action_continue(survive: Survive) -> None:
     """The old version exits within `monitor`, which the rollback counts as a failure."""
     deploy = {"update_config": {"failure_action": "rollback"}, "restart_policy": {"condition": "on-failure"}}

@@ -162,7 +162,7 @@ def test_a_single_node_is_not_said_to_wait_for_its_own_detection() -> None:
 
 
 def test_a_hang_is_divided_between_the_health_check_and_the_stop() -> None:
-    hang, check = {"at": "30s", "unhealthy": "web.1"}, {"test": ["CMD", "true"], "interval": "3s"}
+    hang, check = {"at": "30s", "unhealthy": "web.1"}, {"test": ["CMD", "true"], "interval": "3s", "timeout": "1s"}
 
     slow_stop = main_text(run([hang], RESTORED, healthcheck=check, stop_grace_period="1m"))
     unkillable = main_text(run([{"at": "30s", "unkillable": "web.1", "for": "2m"}], RESTORED, healthcheck=check))

@@ -22,6 +22,8 @@ PINNED = {"deploy": {"placement": {"constraints": ["node.hostname == w1"]}}}
 CRASH, KILL = {"at": "30s", "crash": "w1"}, {"at": "30s", "kill": "web"}
 UPDATE = {"at": "30s", "update": "web", "image": "web:2"}
 CHECK = {"test": ["CMD", "check"], "interval": "10s"}
+HANG = {"at": "30s", "unhealthy": "web"}
+PROBES = ["healthcheck.interval: 10s", "healthcheck.timeout: 30s", "healthcheck.retries: 3"]
 
 
 def run(web: Keys, *timeline: Keys, cluster: Keys | None = None, **keys: Any) -> swarmsim.Result:
@@ -53,6 +55,8 @@ def explanation(result: swarmsim.Result) -> str:
         ({"healthcheck": CHECK}, KILL, [DELAY, START, "healthcheck.interval: 10s"]),
         ({"deploy": {"restart_policy": {"condition": "none"}}}, KILL, ["deploy.restart_policy.condition: none"]),
         ({}, {"at": "30s", "unhealthy": "web"}, ["healthcheck (none)"]),
+        ({"healthcheck": CHECK}, HANG, [*PROBES, "stop_grace_period: 10s", DELAY, START, PROBES[0]]),
+        ({"healthcheck": CHECK}, {"at": "30s", "unkillable": "web", "for": "5m"}, [*PROBES, DELAY, START, PROBES[0]]),
         ({"ports": ["80:80"]}, UPDATE, [ORDER, "x-sim.stop (assumed)", START]),
         ({"ports": ["80:80"], "x-sim": {"stop": "never"}}, UPDATE, [ORDER, "stop_grace_period: 10s", START]),
         ({}, UPDATE | {"x-sim": {"fail": "start"}}, [ORDER]),
@@ -147,6 +151,15 @@ def test_the_time_without_a_quorum_is_not_spent_noticing_a_node(constraint: str,
 
     assert phrase == wait
     assert 180 <= seconds < 200
+
+
+def test_the_stop_of_an_unhealthy_container_is_not_part_of_its_hang() -> None:
+    web = {"healthcheck": CHECK | {"timeout": "2s"}, "stop_grace_period": "1m"}
+
+    (hung, _, _), (stopped, _, settings), *_ = table(run(web, HANG))
+
+    assert 26 <= hung <= 36
+    assert (stopped, settings) == (pytest.approx(60, abs=0.2), ["stop_grace_period: 60s"])
 
 
 @pytest.mark.parametrize("hangs", [True, False])

@@ -22,7 +22,7 @@ def test_the_scenario_of_a_seed_does_not_change_by_accident() -> None:
         generate_scenario(seed, None, None, kind is None, kind or SequenceGenerator) for seed, kind in enumerate(kinds)
     ]
 
-    assert zlib.crc32(json.dumps(scenarios, default=str).encode()) == 1321550703
+    assert zlib.crc32(json.dumps(scenarios, default=str).encode()) == 3348877232
 
 
 def test_the_values_from_which_a_setting_is_drawn_do_not_change_by_accident() -> None:

@@ -161,7 +161,7 @@ class ServiceFixer:
             yield self.advice("enable the healthcheck", "healthcheck")
         elif not self.current.has_healthcheck:
             start_period = f"{max(self.behaviour.listen) // SECOND + 10}s"
-            check = {"test": ["CMD", "probe"], "interval": "5s", "start_period": start_period}
+            check = {"test": ["CMD", "probe"], "interval": "5s", "timeout": "5s", "start_period": start_period}
             experiment = FixExperiment(settings=(((*self.path, "healthcheck"), check),))
             confirm = "start_period covers the program's start, or no replica ever becomes healthy"
             yield Candidate("add a healthcheck", self.locate("healthcheck"), (), experiment, confirm=confirm)

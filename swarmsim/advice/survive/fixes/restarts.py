@@ -9,6 +9,7 @@ import math
 from collections.abc import Iterator
 
 from swarmsim.api.behaviour import NEVER
+from swarmsim.api.health import DEFAULT_TIMEOUT
 from swarmsim.api.specs import RestartCondition
 from swarmsim.machine import SECOND
 from swarmsim.scenario.compose.findings import Cause
@@ -60,8 +61,12 @@ def slow_recovery(fixer: ServiceFixer) -> Iterator[Candidate]:
     if fixer.problem.subject == "update":
         yield from fixer.use_start_first()
     yield from fixer.probe_sooner()
+    check = fixer.current.container.healthcheck
+    if fixer.problem.subject == "hang" and fixer.current.has_healthcheck:
+        if ((check.timeout if check else None) or DEFAULT_TIMEOUT) > 5 * SECOND:
+            fix = fixer.set_key("healthcheck.timeout", "5s")
+            yield as_manual(fix, "a probe takes less than 5 s even under load, or Docker stops working containers")
     if fixer.problem.subject in ("health check", "startup"):
-        check = fixer.current.container.healthcheck
         interval = (check.interval if check else None) or 30 * SECOND
         if fixer.current.has_healthcheck and interval > 5 * SECOND and not max(fixer.behaviour.listen):
             yield fixer.set_key("healthcheck.interval", "5s", "the health check also gives up sooner")

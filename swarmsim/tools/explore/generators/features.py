@@ -166,7 +166,7 @@ class FeatureGenerator(RoundGenerator):
     def _endings(self, name: str) -> Steps:
         """Let containers end in every way, under restart policies that change."""
         policies = nested("deploy.restart_policy", *POLICIES, {"max_attempts": 2, "window": "20s"})
-        health = {"healthcheck": {"test": "true", "interval": "1s", "retries": 2}}
+        health = {"healthcheck": {"test": "true", "interval": "1s", "timeout": "100ms", "retries": 2}}
         stops = nested("x-sim", {"stop_exit": 0, "health": "1s"}, {"stop_exit": 0, "on_stop": "complete"}, {})
         on_failure = nested("deploy.restart_policy.condition", "on-failure")
         self._define(name, self._any_mode(), health, self._random_settings([(1, stops), (0.6, on_failure)]))

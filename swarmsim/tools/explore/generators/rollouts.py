@@ -43,7 +43,7 @@ REQUIREMENTS: Choices = (
     (0.3, nested("secrets", [SECRET])),
     (0.3, nested("deploy.restart_policy", {"condition": "none"}, {"condition": "on-failure"}, {"max_attempts": 1})),
     (0.3, nested("x-sim", {"stop": "8s"}, {"start": "1s..6s"}, {"pull": "6s"})),
-    (0.1, nested("healthcheck", {"test": "true", "interval": "2s"})),
+    (0.1, nested("healthcheck", {"test": "true", "interval": "2s", "timeout": "1s"})),
 )
 UPDATE_SETTINGS: Choices = (
     (0.4, nested("deploy.update_config.parallelism", 0, 2)),
