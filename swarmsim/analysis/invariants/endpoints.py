@@ -8,6 +8,7 @@ from swarmsim.api.objects import Task
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.swarm.gossip import Gossip
+from swarmsim.swarm.gossip.state import GossipState
 from swarmsim.trace.events import (
     ContainerExited,
     ContainerStarted,
@@ -44,14 +45,26 @@ def check_endpoints(result: FinishedRun) -> Iterator[Violation]:
     last = {r.event.task: r for r in result.trace.of(ContainerStarted, ContainerExited)}  # a task may start twice
     long_ago = [r.event for r in last.values() if r.at < result.ended_at - SYNC_TIME]
     ended = {e.task for e in long_ago if type(e) is ContainerExited}
+    spreading = _spreading_rows(result)
     for node, endpoints in tables.items():
-        for (task, _), name in endpoints.items():
-            if task in ended and _is_in_swarm(node, result):
+        for (task, network), name in endpoints.items():
+            if task in ended and (task, network) not in spreading and _is_in_swarm(node, result):
                 template = "{node} still sends traffic to {name}, whose container ended long ago"
                 facts = {"service": last[task].event.service, "task": task, "name": name, "at": last[task].at}
                 yield violation(STALE, template, node=node, host=last[task].event.node, **facts)
     settled = {e.task: e.node for e in long_ago if type(e) is ContainerStarted}
-    yield from _check_missing(result, tables, settled)
+    yield from _check_missing(result, tables, settled, spreading)
+
+
+def _gossip_states(result: FinishedRun) -> dict[str, GossipState]:
+    drivers = [host.drivers["gossip"] for host in result.cluster.hosts.values() if "gossip" in host.drivers]
+    return {driver.machine.state.node: driver.machine.state for driver in drivers if type(driver.machine) is Gossip}
+
+
+def _spreading_rows(result: FinishedRun) -> set[tuple[str, str]]:
+    """Return the task and network of each row that fits no packet, and has reached a node within `SYNC_TIME`."""
+    arrivals = (item for state in _gossip_states(result).values() for item in state.db.large_rows.items())
+    return {row for row, at in arrivals if at > result.ended_at - SYNC_TIME}
 
 
 def _is_in_swarm(name: str, result: FinishedRun) -> bool:
@@ -65,8 +78,7 @@ def _awaits_sync(result: FinishedRun, node: str, host: str, network: str) -> boo
     Either the host has recently returned to the node's gossip, or gossip has lost its join of the network. Only syncs
     pass such a join on, and nodes reject the host's rows without it. `SYNC_TIME` then counts from the last progress.
     """
-    drivers = [other.drivers["gossip"] for other in result.cluster.hosts.values() if "gossip" in other.drivers]
-    states = {driver.machine.state.node: driver.machine.state for driver in drivers if type(driver.machine) is Gossip}
+    states = _gossip_states(result)
     if node == host or node not in states or not states[node].is_live(host):
         return False
     state = states[node]
@@ -78,7 +90,10 @@ def _awaits_sync(result: FinishedRun, node: str, host: str, network: str) -> boo
 
 
 def _check_missing(
-    result: FinishedRun, tables: dict[str, dict[tuple[str, str], str]], settled: dict[str, str]
+    result: FinishedRun,
+    tables: dict[str, dict[tuple[str, str], str]],
+    settled: dict[str, str],
+    spreading: set[tuple[str, str]],
 ) -> Iterator[Violation]:
     """Check that nodes with long-running tasks on the same network have the endpoints of each other's tasks.
 
@@ -90,7 +105,7 @@ def _check_missing(
         if task.state is task.desired_state is TaskState.RUNNING and task.updated_at < result.ended_at - SYNC_TIME:
             for attachment in task.networks:
                 tasks = by_network.setdefault(attachment.network_id, [])
-                if attachment.addresses:
+                if attachment.addresses and (task.id, attachment.network_id) not in spreading:
                     tasks.append(task)
     for network, tasks in by_network.items():
         for node in dict.fromkeys(settled[task.id] for task in tasks):

@@ -37,9 +37,10 @@ Differences from memberlist 0.6 and the networkdb of Docker 29.7.2:
 - A restarted node keeps its name, and its start time replaces Docker's new NodeID. In a pre-formed cluster, all members
   started at 0.
 - A dead member's record is reaped after exactly 30 s, not at the end of the following probe cycle.
-- Unless a member has recently appeared, periodic syncs go to the neighbour in a ring instead of a random peer, and run
-  only while something may differ. Rows are not sent if the digests are equal. A lost join of a network therefore
-  reaches about one more node per round, while in Docker the number of nodes that know of it about doubles.
+- Unless a member or a row that fits no packet has recently appeared, periodic syncs go to the neighbour in a ring
+  instead of a random peer, and run only while something may differ. Rows are not sent if the digests are equal. A lost
+  join of a network therefore reaches about one more node per round, while in Docker the number of nodes that know of
+  it about doubles.
 - A joining node contacts all managers concurrently, and a node that joins a network syncs with up to three peers
   concurrently. Docker goes through all of them in turn. Neither blocks other work here: the time for which a task waits
   for a member that does not answer is decided in node/overlays, because it must also pass in runs that skip gossip.

@@ -23,6 +23,8 @@ def retransmit_limit(mult: int, n: int) -> int:
 
 #: A packet with fewer free bytes than this is full.
 MIN_STATEMENT_SIZE = 16
+#: Overheads in bytes: per row, and per packet with rows.
+ROW_OVERHEAD, ROW_PACKET_OVERHEAD = 4, 5
 
 
 class QueuedStatement(NamedTuple):

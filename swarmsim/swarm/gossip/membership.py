@@ -59,7 +59,7 @@ def _accept(state: GossipState, member: GossipMember, statement: Alive, out: Out
     elif not member.live and state.config.keeps_failed_entries:
         network_db.restore_node(state, statement.node, out, absence=out.now - member.changed_at)
     if statement.node in state.db.missing_addresses:
-        state.repairs_until, state.needs_sync = out.now + state.config.repair_time, True
+        state.start_repairs(out.now)
     network_db.apply_early_events(state, statement.node, out)
 
 

@@ -146,7 +146,8 @@ class Packet(NamedTuple):
     """A compound of statements.
 
     `relay` is False for a *planned rumour*, which its origin sends to all recipients directly (see `spread`).
-    `complete` means that the rumour reaches every node, so no sync is needed afterwards.
+    `complete` means that the rumour reaches every node, so no sync is needed afterwards. Docker sends no empty
+    packets. Here, one tells the recipient that there is a row which only syncs can bring.
     """
 
     parts: tuple[Statement, ...]

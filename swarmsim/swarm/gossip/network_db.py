@@ -12,11 +12,12 @@ Lamport time, and `born` is the start time of a node's daemon.
 
 from __future__ import annotations
 
-from swarmsim.machine import Address, Micros, Outbox
+from swarmsim.machine import DATAGRAM, Address, Micros, Outbox
 from swarmsim.trace.events import EndpointDropped, EndpointLearned, IngressAwaited, IngressJoined
 from . import addresses
+from .broadcast import ROW_OVERHEAD, ROW_PACKET_OVERHEAD
 from .layered import LayeredTable
-from .messages import EndpointRecord, NetworkEvent, TableEvent
+from .messages import EndpointRecord, NetworkEvent, Packet, TableEvent, size
 from .state import Attachment, GossipState, OwnNetwork, TableRow, fingerprint
 
 
@@ -150,7 +151,9 @@ def apply_table_event(
             addresses.learn(state, event.owner, out)
     else:
         _put(state, event, out)
-    if relay and own.in_sync and _worth_relaying(state, own, event, before is None, by_sync):
+    if by_sync and not _fits_packet(state, event):
+        _leave_to_syncs(state, event, out)
+    elif relay and own.in_sync and _worth_relaying(state, own, event, before is None, by_sync):
         own.relayed.insert(event.key, event)
         state.needs_sync = True
 
@@ -192,8 +195,28 @@ def write(state: GossipState, value: EndpointRecord, out: Outbox, deleting: bool
     db.digests.setdefault(network, 0)
     _put(state, event, out)
     own = db.joined.get(network)
-    if own is not None:
+    if own is None:
+        return
+    if _fits_packet(state, event):
         own.written.insert(key, event)
+        return
+    _leave_to_syncs(state, event, out)
+    for peer in peers(state, network):  # in Docker, their syncs never stop
+        out.send(Address(peer, "gossip"), Packet(()), DATAGRAM)
+
+
+def _fits_packet(state: GossipState, event: TableEvent) -> bool:
+    return size(event) + ROW_OVERHEAD + ROW_PACKET_OVERHEAD <= state.config.packet_size
+
+
+def _leave_to_syncs(state: GossipState, event: TableEvent, out: Outbox) -> None:
+    """Start the syncs for a row that fits no packet, as with more than about 100 published ports.
+
+    memberlist keeps such a row queued, but never sends it (queue.go `GetBroadcasts`). It delays no other row. A bulk
+    sync uses TCP and sends all rows, so this one and its deletion spread in rounds of 30 s.
+    """
+    state.db.large_rows[event.key, event.network] = out.now
+    state.start_repairs(out.now)
 
 
 def visible_row(state: GossipState, network: str, key: str) -> EndpointRecord | None:

@@ -4,9 +4,9 @@ A bulk sync of the rows runs every 30 s from the start of the node's gossip. A p
 networks runs as often, or less often in a large cluster, and first 30 to 60 s after that start. A node rejects the rows
 of a peer whose networks it does not know, so a full repair needs a push/pull and then a bulk sync.
 
-For `repair_time` after a member has joined or returned, the partners are random, as in Docker. Otherwise the partner is
-the node's *neighbour*, the next live name in a ring. If no node differs from its neighbour, the whole cluster agrees,
-and the timer can stop until something changes.
+For `repair_time` after a member has joined or returned, or a row was too large for a packet, the partners are random,
+as in Docker. Otherwise the partner is the node's *neighbour*, the next live name in a ring. If no node differs from its
+neighbour, the whole cluster agrees, and the timer can stop until something changes.
 """
 
 from __future__ import annotations

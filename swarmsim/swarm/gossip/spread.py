@@ -19,14 +19,12 @@ from random import Random
 
 from swarmsim.machine import DATAGRAM, Address, Micros, Outbox
 from . import network_db
-from .broadcast import Queue, retransmit_limit
+from .broadcast import ROW_OVERHEAD, ROW_PACKET_OVERHEAD, Queue, retransmit_limit
 from .messages import Dead, NetworkEvent, NodeAddresses, Packet, Statement, TableEvent
 from .state import DEAD, GossipState, sample, until_tick
 
-# Overheads in bytes. The first line is per statement: about a member, a network event, or a row. The second line is per
-# packet: one of memberlist's, or one with rows.
-MEMBER_OVERHEAD, EVENT_OVERHEAD, ROW_OVERHEAD = 2, 3, 4
-PACKET_OVERHEAD, ROW_PACKET_OVERHEAD = 2, 5
+#: Overheads in bytes: per statement about a member, per network event, and per packet of memberlist's.
+MEMBER_OVERHEAD, EVENT_OVERHEAD, PACKET_OVERHEAD = 2, 3, 2
 
 
 def fetch(state: GossipState, room: int, now: Micros) -> tuple[Statement, ...]:
@@ -137,6 +135,7 @@ def _plan(
         for queue, overhead in queues:
             taken, room_left = queue.fetch(overhead, room_left, limit=1)
             parts += (statement for statement in taken if _rumour_key(statement) not in state.shared.rumours)
+        assert room_left < room, "a queued statement fits no packet"
         if not parts:
             continue
         if offline is None:

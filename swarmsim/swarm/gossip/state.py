@@ -191,6 +191,8 @@ class NetworkDB:
     withheld: dict[str, EndpointLearned] | None = None
     #: (network, node) -> when a push/pull last brought a join that gossip had not. Only the checks read it.
     synced_at: dict[tuple[str, str], Micros] = field(default_factory=dict)
+    #: (key, network) of a row that fits no packet -> when this node got its latest version. Only the checks read it.
+    large_rows: dict[tuple[str, str], Micros] = field(default_factory=dict)
     # Rows and events that arrived before their node was known, by that node:
     early_rows: dict[str, list[TableEvent]] = field(default_factory=dict)
     early_events: dict[str, list[NetworkEvent]] = field(default_factory=dict)
@@ -288,6 +290,10 @@ class GossipState:
 
     def is_uncertain(self, name: str) -> bool:
         return self.uncertain is None or name in self.uncertain
+
+    def start_repairs(self, now: Micros) -> None:
+        """Sync with random partners for a while, as Docker always does (see `repair`)."""
+        self.repairs_until, self.needs_sync = now + self.config.repair_time, True
 
     def is_stable(self) -> bool:
         """Return whether no fault can change how a rumour spreads.

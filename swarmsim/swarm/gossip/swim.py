@@ -186,7 +186,7 @@ def _after_start(state: GossipState, out: Outbox) -> None:
 def _join_cluster(state: GossipState, src: Address, message: JoinCluster, out: Outbox) -> None:
     refresh_uncertain(state, out)
     repair.start_clocks(state, out.now, out)  # Docker starts NetworkDB only now
-    state.repairs_until, state.needs_sync = out.now + state.config.repair_time, True
+    state.start_repairs(out.now)
     push_pull.join(state, message.managers, out)
 
 
@@ -216,7 +216,9 @@ def _remove_endpoint(state: GossipState, src: Address, message: RemoveEndpoint, 
 
 
 def _packet(state: GossipState, src: Address, message: Packet, out: Outbox) -> None:
-    """Do nothing: a packet holds only statements, which `on_message` applies."""
+    """Start the syncs if the packet is empty. `on_message` applies the statements of any other."""
+    if not message.parts:
+        state.start_repairs(out.now)
 
 
 def _ack(state: GossipState, src: Address, message: Ack, out: Outbox) -> None:
