@@ -21,6 +21,7 @@ import pytest
 from hypothesis import HealthCheck, is_hypothesis_test, seed, settings
 
 from swarmsim.cli import app
+from swarmsim.cli.commands import progress
 from tests.support import nightly, skips
 from tests.support.command import Command, Ran
 from tests.support.repeatable import hide_literals
@@ -84,6 +85,7 @@ def uses_hypothesis(file: Path) -> bool:
 def command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]) -> Command:
     """Provide `command("run a.yaml")`, which runs that `swarmsim` command. The test starts in an empty folder."""
     monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(progress, "LOG_INTERVAL", 3600.0)  # the output must not depend on the machine's speed
 
     def run(line: str) -> Ran:
         code = app.main(shlex.split(line))

@@ -23,6 +23,7 @@ class _Kind(NamedTuple):
 #: By the name of the function that parses the value.
 _KINDS = {
     "parse_duration": _Kind("duration", format_duration),
+    "parse_any_duration": _Kind("duration", format_duration),
     "parse_duration_range": _Kind("duration or range", format_times),
     "parse_latency": _Kind("duration or range", format_times),
     "parse_tick": _Kind("duration or `clock`", format_duration),

@@ -19,6 +19,8 @@ DEFAULT_PERIOD: Micros = 5_000_000
 FIRST_HOUR: Micros = 3_600_000_000
 #: In a long run, about this many skipped heartbeats are drawn one by one, before `_jump` takes over.
 REPLAYED_HEARTBEATS = 60
+#: The limit also in the first hour, which only a period below 100 ms reaches.
+MAX_REPLAYED_HEARTBEATS = 36_000
 #: How far a session's average period may be from the configured one in `_jump`, as a share of the jitter.
 MAX_DRIFT = 0.03
 #: After this long, the timing of retries that are some seconds apart no longer depends on when they began.
@@ -69,7 +71,7 @@ def catch_up(pulse: Pulse, session_id: str, out: StreamSource) -> Pulse:
         return pulse
     name = f"heartbeat/{session_id}/{at}"
     stream = out.stream(name)
-    replay_until = max(FIRST_HOUR, at + REPLAYED_HEARTBEATS * mean)
+    replay_until = min(max(FIRST_HOUR, at + REPLAYED_HEARTBEATS * mean), at + MAX_REPLAYED_HEARTBEATS * mean)
     while at + period <= out.now:
         at += period
         if at > replay_until:

@@ -24,6 +24,7 @@ DEFAULT_RESTART_DELAY: Micros = 5_000_000
 #: api/defaults/service.go `Service.Update`, `Service.Rollback`.
 DEFAULT_MONITOR: Micros = 5_000_000
 DEFAULT_STOP_GRACE: Micros = 10_000_000  # also from api/defaults/service.go
+_ENDLESS_GRACE: Micros = 2**63 // 1000  # Go's longest duration
 
 
 class RestartCondition(IntEnum):
@@ -356,8 +357,9 @@ class ContainerSpec(Spec):
 
     @property
     def stop_grace(self) -> Micros:
-        """The stop grace period, or its default."""
-        return DEFAULT_STOP_GRACE if self.stop_grace_period is None else self.stop_grace_period
+        """The stop grace period, or its default. With `-1s` or less, the engine never kills (moby daemon/stop.go)."""
+        period = DEFAULT_STOP_GRACE if self.stop_grace_period is None else self.stop_grace_period
+        return _ENDLESS_GRACE if period <= -1_000_000 else max(period, 0)
 
 
 @dataclass(frozen=True, slots=True)

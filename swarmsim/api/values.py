@@ -1,8 +1,8 @@
 """Parses and formats durations, ranges of durations and sizes in scenarios (docs/reference/scenario-keys.md#values).
 
-Durations are exact to the microsecond: `parse_duration(format_duration(us)) == us`. Invalid input raises a `ValueError`
-of the form `the mistake; how to fix it`, to which the caller adds the file, line and key. Compose files use Go's
-durations instead, which `compose.units` parses.
+Durations are exact to the microsecond: `parse_any_duration(format_duration(us)) == us`. Invalid input raises a
+`ValueError` of the form `the mistake; how to fix it`, to which the caller adds the file, line and key. Compose files
+use Go's durations instead, which `compose.units` parses.
 """
 
 from __future__ import annotations
@@ -33,6 +33,8 @@ UNITS: dict[str, Micros] = {
     "ms": 1_000,
     "us": 1,
 }
+#: The limit for a run, and for each of swarmsim's own times. It includes the leap days.
+TEN_YEARS: Micros = 3653 * UNITS["d"]
 _ORDER = list(UNITS)
 #: Other names of the units. Each may also end with an s.
 _UNIT_NAMES = {
@@ -51,6 +53,14 @@ _MONTHS = re.compile(r"(\d{1,6}(?:\.\d{1,6})?)(M|(?i:mos?|mons?|months?))", re.A
 
 
 def parse_duration(text: Any) -> Micros:
+    """Parse a duration of at most ten years. Docker's settings may be longer, and use `parse_any_duration`."""
+    micros = parse_any_duration(text)
+    if micros > TEN_YEARS:
+        raise ValueError(f"`{truncate(text)}` is too long; write at most ten years")
+    return micros
+
+
+def parse_any_duration(text: Any) -> Micros:
     """Parse `250ms`, `16.5s`, `1m30s`, `30 days` or `1 h 54 min`. Units are required, and go from large to small."""
     if is_number(text):
         raise ValueError(f"`{text}` has no unit; write {_with_unit(str(text))}")

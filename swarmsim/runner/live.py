@@ -27,14 +27,13 @@ from simpy.core import EmptySchedule, StopSimulation
 from simpy.events import URGENT
 
 from swarmsim._compat import accepts_old_names
-from swarmsim.api.values import Micros, format_duration
+from swarmsim.api.values import TEN_YEARS, Micros, format_duration
 from swarmsim.components.call_counts import call_counts
 from swarmsim.components.loader import attribute_errors_to
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.files.hidden_values import has_hidden_values
 from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.language.properties import Need
-from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.scenario.language.selectors import KnownNames
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.seeds import read_seed

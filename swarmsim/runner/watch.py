@@ -11,7 +11,7 @@ A run without `duration` ends when all entries are over, all expectations are de
 at rest (`rest.py` and `pending_work.py`). It must also have stayed converged for the *quiet time*, or else have missed
 the bound. The quiet time is 1 s without faults. After a fault it is 0.5 s more than the time to detect a dead node (by
 default 16.5 s, or 33 s if a manager was affected). An entry does not fire if its anchor or its `when` has not occurred
-when the bound is over and the swarm is at rest.
+when the bound is over and the swarm is at rest. Every run ends after ten years, as Docker's settings can be longer.
 
 A node's views, such as `role` and `gossip`, can still change in a swarm that has converged. A `when` on them, and an
 expectation that lasts to the end of the run, therefore get five more minutes after the last disturbance. So does
@@ -27,7 +27,7 @@ import simpy
 
 from swarmsim.analysis.checks import FailingContainers
 from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeState
-from swarmsim.api.values import Micros, format_duration
+from swarmsim.api.values import TEN_YEARS, Micros, format_duration
 from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.language.properties import Need
 from swarmsim.trace.events import ALL_DECIDED, NodeChanged, ServiceChanged, SteadyReached
@@ -86,6 +86,7 @@ class RunWatcher:
         self.timeline.on_change.append(self._schedule_check)
         if self.scenario.duration is None:
             self.env.process(self._end_when_decided())
+            call_later(self.env, lambda _: self._end("it has lasted for ten years"), LATE_PRIORITY, TEN_YEARS)
         self._schedule_check()
 
     # -- events --
@@ -190,13 +191,17 @@ class RunWatcher:
             if reason and self._rest.extend(now):
                 continue
             if reason:
-                self.ended.succeed(reason)
+                self._end(reason)
                 return
             wakeups = [self._changed]
             future_times = [t for t in (success_time, convergence_deadline) if t is not None and t > now]
             if future_times:
                 wakeups.append(simpy.Timeout(self.env, min(future_times) - now))
             yield simpy.AnyOf(self.env, wakeups)
+
+    def _end(self, reason: str) -> None:
+        if not self.ended.triggered:
+            self.ended.succeed(reason)
 
     def _success_time(self) -> Micros | None:
         """Return when all verdicts will be decided if nothing else happens, or None if that is not yet known."""

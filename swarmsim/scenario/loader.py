@@ -18,7 +18,7 @@ from swarmsim._compat import accepts_old_names
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.present import ServiceNow, describe_now
 from swarmsim.api.specs import Global, GlobalJob, ServiceSpec
-from swarmsim.api.values import Micros, format_duration, parse_duration, plain_value
+from swarmsim.api.values import TEN_YEARS, Micros, format_duration, parse_duration, plain_value
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.world.sim.links import LinkOverride
 from .compose.convert import external_warning
@@ -38,7 +38,7 @@ from .language.properties import Need
 from .language.repetition import EntryDraft
 from .language.resolved import Expectation, TimelineEntry
 from .language.runbooks import literal_each_warnings
-from .language.schema import TEN_YEARS, BudgetConfig, CommandConfig, ProgramCrashPoint, as_list
+from .language.schema import BudgetConfig, CommandConfig, ProgramCrashPoint, as_list
 from .language.selectors import KnownNames
 from .language.time_refs import AnchorResolver, OptionEntryName
 from .language.vocabulary import VERBS
@@ -109,6 +109,7 @@ class Scenario:
     expectation: str
     source: str
     warnings: list[str]
+    cost_warnings: list[str]  # those of `warnings` that say that the run will be slow
     data: dict[str, Any]  # the scenario's keys as parsed from YAML, including overrides
     known: KnownNames  # the names that selectors can refer to
     anchors: AnchorResolver  # finds the entry that a time such as `crash + 5s` refers to
@@ -190,15 +191,16 @@ class Scenario:
             self.now, self.earlier_stacks = parse_now(data["now"], self.stack, self.known, problems)
         self._read_timeline_and_expect(drafts, all_parsed, time_limit, env, problems)
         self._check_across_sections(problems)
-        warnings = check_size(self.services, self.hosts, self.timeline, time_limit or 0, problems)
-        warnings += check_manager_conditions(self.timeline, self.expect, self.known, problems)
+        self.cost_warnings = check_size(self.services, self.hosts, self.timeline, time_limit or 0, problems)
+        warnings = check_manager_conditions(self.timeline, self.expect, self.known, problems)
         problems.explain_decimal_commas(data)
         if problems.collected:
             return
         assert self.cluster is not None, "a scenario without a cluster passed"
-        warnings += heartbeat_warnings(self.cluster, self.managers, self.timeline, time_limit or 0)
+        self.cost_warnings += heartbeat_warnings(self.cluster, self.managers, self.timeline, time_limit or 0)
         # Collect the stacks' warnings last, because checking `update` entries may have added some.
         self.warnings = [
+            *self.cost_warnings,
             *warnings,
             *literal_each_warnings(self.timeline),
             *cross_checks.spared_raft_warnings(self.timeline, self.known),

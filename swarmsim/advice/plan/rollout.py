@@ -30,7 +30,7 @@ from swarmsim.api.objects import Service
 from swarmsim.api.present import ServiceNow
 from swarmsim.api.specs import ConfigSpec, ContainerBehaviour, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, Availability, TaskState, UpdateState
-from swarmsim.api.values import Micros, format_duration
+from swarmsim.api.values import TEN_YEARS, Micros, format_duration
 from swarmsim.errors import ClientError, InputError
 from swarmsim.machine import SECOND
 from swarmsim.runner.batch.parallel_map import ParallelMap
@@ -274,7 +274,8 @@ def _simulate(setup: Setup, seed: int, slowest_seed: int) -> Rollout:
     at = "steady" if setup.now else f"steady + {format_duration(wait)}"
     result = run(_scenario(setup, at, refusals), seed, gossip=False)
     if result.history.entries.not_fired:  # some running service never gets all its tasks, so do not wait for it
-        result = run(_scenario(setup, format_duration(result.ended_at + wait), refusals), seed, gossip=False)
+        at = format_duration(min(result.ended_at + wait, TEN_YEARS // 2))  # leave time for the deploy
+        result = run(_scenario(setup, at, refusals), seed, gossip=False)
     _check_start(setup, result)
     history = result.history.as_desired
     return _measure(setup, history, Rollout(seed, tuple(_without_ids(r, history) for r in refusals)))

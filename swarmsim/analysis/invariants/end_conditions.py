@@ -69,7 +69,8 @@ def end_problems(final: RunSnapshot) -> list[Violation]:
     - Every update has ended, unless it waits for a task.
     - Old tasks are deleted, and their addresses, subnets, ports and volumes are released.
     - The load balancers list every running container and none that has exited. A node that has returned to gossip has
-      150 s to catch up. If gossip has lost a node's join of a network, syncs must pass it on at least every 90 s.
+      150 s to catch up. If gossip has lost a node's join of a network, or an endpoint fits no packet, syncs must pass
+      it on at least every 90 s.
     """
     from . import endpoints, ingress, leaks, log_replay
     from .monitors import placement, updates, volumes

@@ -16,6 +16,7 @@ from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import last_line
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo
+from .progress import run_progress
 from .report_options import Json
 from .seeds import seed_option
 from .traces import open_trace
@@ -96,7 +97,9 @@ def _load_run(
     from swarmsim.trace.reader import is_trace_file
 
     if not is_trace_file(file):
-        result = run(RunSpec(file, overrides).adding(set=settings).load(), seed)
+        scenario = RunSpec(file, overrides).adding(set=settings).load()
+        with run_progress(scenario.duration) as on_event:
+            result = run(scenario, seed, on_event=on_event)
         states = {verdict.name: str(verdict.state) for verdict in result.verdicts}
         return ComparedRun(result.history, states), result.again, result.scenario
     trace, saved = open_trace(file)

@@ -16,6 +16,7 @@ from .option_groups import with_overrides
 from .output import Force, Outputs, echo
 from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
+from .progress import progress_line
 from .report_options import Json, Junit, Markdown, Quiet, Sarif
 from .seeds import seeds_option
 from .times import parse_time
@@ -134,7 +135,7 @@ def plan(
         requests=overrides.request,
         failing=fail_update or (),
     )
-    with runs_on(dask, jobs):
+    with runs_on(dask, jobs), progress_line():
         report = Report.of(Plan(running, scenario, options), command, inputs.guess_shape(running, scenario))
         text = quiet_lines(report) if quiet else lines(report, all_)
     echo("\n".join(text))

@@ -1,4 +1,4 @@
-"""Shows progress as a line on the standard error, if that is a terminal. The line disappears at the end."""
+"""Shows progress on the standard error. A terminal gets one line that disappears, and a log a line every 30 s."""
 
 from __future__ import annotations
 
@@ -14,13 +14,34 @@ if TYPE_CHECKING:
 
 #: Seconds between updates of a run's progress. A shorter run shows none.
 UPDATE_INTERVAL = 1.0
+#: Seconds between the lines in a file or pipe, such as the log of CI.
+LOG_INTERVAL = 30.0
+
+
+@contextmanager
+def _repeating(interval: float, action: Callable[[float], None]) -> Iterator[None]:
+    """Call `action` with the elapsed seconds after each interval, until the block ends."""
+    started, finished = time.perf_counter(), threading.Event()
+
+    def repeat() -> None:
+        while not finished.wait(interval):
+            action(time.perf_counter() - started)
+
+    thread = threading.Thread(target=repeat, daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        finished.set()
+        thread.join()
 
 
 @contextmanager
 def progress_bar() -> Iterator[Callable[[int, int], None]]:
-    """Yield a callback `(done, total)` that updates a progress bar. Without a terminal, the callback does nothing."""
+    """Yield a callback `(done, total)` that updates a progress bar, or else the text for the log."""
     if not sys.stderr.isatty():
-        yield lambda done, total: None
+        with progress_line() as show:
+            yield lambda done, total: show(f"{done} of {total} done")
         return
     from rich.console import Console
     from rich.progress import BarColumn, MofNCompleteColumn, Progress, TimeElapsedColumn
@@ -35,51 +56,46 @@ def progress_bar() -> Iterator[Callable[[int, int], None]]:
 
 @contextmanager
 def progress_line() -> Iterator[Callable[[str], None]]:
-    """Yield a function that replaces the progress line with a new text. Without a terminal, it does nothing."""
-    is_shown = False
+    """Yield a function that replaces the text of the progress line."""
+    latest, is_terminal = "", sys.stderr.isatty()
 
     def show(text: str) -> None:
-        nonlocal is_shown
-        if sys.stderr.isatty():
-            is_shown = True
+        nonlocal latest
+        latest = text
+        if is_terminal:
             print(f"\r\033[K{text}", end="", file=sys.stderr, flush=True)
 
+    def remind(seconds: float) -> None:
+        if is_terminal:
+            show(latest or "still running")
+        else:
+            print(f"still running after {seconds:.0f} s{latest and ': '}{latest}", file=sys.stderr, flush=True)
+
     try:
-        yield show
+        with _repeating(LOG_INTERVAL, remind):
+            yield show
     finally:
-        if is_shown:
+        if latest:
             show("")
 
 
 @contextmanager
-def run_progress(duration: int | None) -> Iterator[Callable[[Recorded], None] | None]:
-    """Yield an event listener that shows a run's progress, or None without a terminal.
+def run_progress(duration: int | None) -> Iterator[Callable[[Recorded], None]]:
+    """Yield an event listener that shows a run's progress.
 
     `duration` is the length of the run in microseconds, or None if that is unknown.
     """
-    if not sys.stderr.isatty():
-        yield None
-        return
     from swarmsim.text import format_length, format_run_time
 
     at = 0  # the simulated time of the latest event
-    started = time.perf_counter()
-    finished = threading.Event()
+    total = "" if duration is None else f" of {format_run_time(duration)}"
 
     def on_event(recorded: Recorded) -> None:
         nonlocal at
         at = recorded.at
 
-    def tick(show: Callable[[str], None]) -> None:
-        total = "" if duration is None else f" of {format_run_time(duration)}"
-        while not finished.wait(UPDATE_INTERVAL):
-            show(f"{format_length(at)}{total} simulated in {time.perf_counter() - started:.0f} s")
+    def update(seconds: float) -> None:
+        show(f"{format_length(at)}{total} simulated" + (f" in {seconds:.0f} s" if sys.stderr.isatty() else ""))
 
-    with progress_line() as show:
-        thread = threading.Thread(target=tick, args=(show,), daemon=True)
-        thread.start()
-        try:
-            yield on_event
-        finally:
-            finished.set()
-            thread.join()
+    with progress_line() as show, _repeating(UPDATE_INTERVAL, update):
+        yield on_event

@@ -12,7 +12,7 @@ from swarmsim.scenario.options.overrides import Overrides
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo, figure_format, figure_path, is_file_name, output_option, safe_file_name
 from .parsing import reject_options
-from .progress import run_progress
+from .progress import progress_line, run_progress
 from .report_options import FigureFile, FigureFolder, Json, Junit, Quiet, Strict
 from .script import AllowDaemon, Controller, NoCopy, XSim, script_of, with_script_options
 from .seeds import Seed
@@ -112,7 +112,8 @@ def run(
     else:
         with run_progress(scenario.duration) as on_event:
             result = judged_run.run(scenario, seed, on_event=on_event, strict=strict)
-        result.find_causes()
+        with progress_line():
+            result.find_causes()
     if trace is not None:
         from swarmsim.analysis.report.saved import trace_lines
         from swarmsim.files import gzipped

@@ -33,6 +33,8 @@ def warn_of_unused(
     warnings = list(_replaced_sizes(overrides))
     if not has_report:
         warnings += [item.text for scenario in scenarios for item in unread(scenario.unread_files)]
+    else:  # the report repeats them, but comes too late
+        warnings += [text for scenario in scenarios for text in scenario.cost_warnings]
     if overrides.env:
         warnings += _unused_variables(overrides, scenarios)
     if overrides.private_image and not has_clients:

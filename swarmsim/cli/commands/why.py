@@ -14,7 +14,7 @@ from swarmsim.text import shell_path
 from .docker_cli import FromDocker, inspect_engine, swarm_documents
 from .option_groups import with_overrides
 from .output import Force, Outputs, echo
-from .progress import progress_line
+from .progress import progress_line, run_progress
 from .report_options import Json
 from .seeds import Seed
 from .times import parse_time
@@ -121,7 +121,8 @@ def _explain_run(file: str, subject: str | None, overrides: Overrides, at: str |
         ending = "the trace is truncated" if saved.is_truncated else ending
     else:
         warn_of_unused(overrides, [scenario])
-        result = run(scenario, seed)
+        with run_progress(scenario.duration) as on_event:
+            result = run(scenario, seed, on_event=on_event)
         history, verdicts, stack = result.history, result.verdicts, scenario.stack.name
         now = scenario.describe_now()
         if subject in result.testable_failures:

@@ -17,12 +17,12 @@ from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.objects import LINUX
 from swarmsim.api.records import dataclass
 from swarmsim.api.specs import GenericResource, Platform, read_platform, read_platforms
-from swarmsim.api.values import format_duration, is_integer, is_number, parse_duration, parse_size
+from swarmsim.api.values import format_duration, is_integer, is_number, parse_any_duration, parse_size
 from swarmsim.text import describe_value, quoted_number_error
 from ..faults.base import Times
 from ..steps.base import HistoryLimit
 from .network_and_raft import NETWORKS, NetworkField, RaftSettings, reject_unknown_preset, timer_ticks
-from .schema import DURATION_SCHEMA, DurationField, ScenarioModel, as_list
+from .schema import DURATION_SCHEMA, ScenarioModel, as_list
 from .vocabulary import check_host
 
 MAX_NODES, MAX_MANAGERS = 20_000, 99
@@ -180,7 +180,7 @@ def _parse_cert_expiry(value: Any) -> int:
     """Parse a certificate lifetime, and enforce SwarmKit's minimum (manager/controlapi/cluster.go)."""
     from swarmsim.swarm.manager.controlapi.clusters import MIN_CERT_EXPIRY
 
-    micros: int = parse_duration(value)
+    micros: int = parse_any_duration(value)
     if micros < MIN_CERT_EXPIRY:
         raise ValueError("minimum certificate expiry time is: 1h0m0s; write 1h or more")
     return micros
@@ -216,7 +216,7 @@ class SwarmConfig(ScenarioModel):
         "are created once `init_swarm` has succeeded. It can start a new swarm after all managers have "
         "left the old one.",
     )
-    dispatcher_heartbeat: DurationField = Field(
+    dispatcher_heartbeat: Annotated[int, BeforeValidator(parse_any_duration), WithJsonSchema(DURATION_SCHEMA)] = Field(
         default=5_000_000, description="How often a node reports to its manager."
     )
     cert_expiry: CertExpiryField = Field(

@@ -25,8 +25,8 @@ from .network_and_raft import NETWORKS
 from .now_schema import ServiceKeys
 from .properties import SUBJECTLESS_KEYS
 from .rates import MAX_FAILURES, RATE_KEYS
-from .repetition import MAX_REPETITIONS, REPEAT_KEYS
-from .runbooks import MAX_ENTRIES, RUNBOOK_KEYS
+from .repetition import MAX_ENTRIES, MAX_REPETITIONS, REPEAT_KEYS
+from .runbooks import RUNBOOK_KEYS
 from .schema import (
     CHECK_SETS,
     COMPOSE_KEYS,

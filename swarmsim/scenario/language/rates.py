@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from swarmsim.api.values import Micros, parse_duration, parse_duration_range
+from swarmsim.api.values import TEN_YEARS, UNITS, Micros, parse_any_duration
 from ..faults.base import Fault, Repair
 from .problems import Path, ProblemCollector
 from .selectors import NodeNames, flatten, is_static
@@ -17,6 +17,8 @@ from .vocabulary import VERBS
 RATE_KEYS = ("mtbf", "mttr", "together")
 #: The most failures that the rates of a scenario may give on average.
 MAX_FAILURES = 20_000
+#: `mtbf` stands for a rate, and not for a time that a run must reach. A rare disaster may have a long one.
+MAX_MTBF: Micros = 100 * UNITS["y"]
 
 
 class Rate(NamedTuple):
@@ -45,7 +47,7 @@ def parse_rate(verb: str, data: Mapping[Any, Any], path: Path, problems: Problem
     if text := _why_not_possible(verb, keys[0], data):
         problems.add((*path, keys[0]), text)
         return None
-    mtbf = problems.check_key((*path, "mtbf"), parse_mean, data["mtbf"])
+    mtbf = problems.check_key((*path, "mtbf"), parse_mean, data["mtbf"], MAX_MTBF)
     mttr = problems.check_key((*path, "mttr"), parse_mean, data["mttr"]) if "mttr" in data else None
     return None if mtbf is None else Rate(mtbf, mttr, data.get("together", False))
 
@@ -70,9 +72,11 @@ def _why_not_possible(verb: str, key: str, data: Mapping[Any, Any]) -> str:
     return ""
 
 
-def parse_mean(value: Any) -> Micros:
-    if value in (0, "0") or not max(parse_duration_range(value)):
-        raise ValueError("a mean time must be more than zero; for example, write 12h")
-    if ".." in value:
+def parse_mean(value: Any, limit: Micros = TEN_YEARS) -> Micros:
+    if isinstance(value, str) and ".." in value:
         raise ValueError(f"`{value}` is a range, but the times already vary around this mean; write one duration")
-    return parse_duration(value)
+    if value in (0, "0") or not parse_any_duration(value):
+        raise ValueError("a mean time must be more than zero; for example, write 12h")
+    if parse_any_duration(value) > limit:
+        raise ValueError(f"`{value}` is too long; write at most {limit // UNITS['y']}y")
+    return parse_any_duration(value)

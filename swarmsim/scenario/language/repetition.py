@@ -22,6 +22,8 @@ from .time_refs import RunbookStep, TimeRef, entry_path
 
 REPEAT_KEYS = ("every", "times", "parallel")
 MAX_REPETITIONS = 1_000
+#: The largest timeline to which repetitions, batches and runbooks may be expanded.
+MAX_ENTRIES = 5_000
 
 
 class Repeat(NamedTuple):
@@ -108,6 +110,13 @@ def _parse_interval(value: Any) -> tuple[Micros, Micros]:
     if not high:
         raise ValueError(f"`{value}` is not a valid interval; write 10s")
     return low, high
+
+
+def check_length(length: int, path: Path, problems: ProblemCollector) -> bool:
+    """Return whether the key at `path` may expand the timeline to this length. If not, record a problem."""
+    if length > MAX_ENTRIES:
+        problems.add(path, f"`{path[-1]}` makes the timeline longer than {MAX_ENTRIES} entries; write fewer of them")
+    return length <= MAX_ENTRIES
 
 
 def expand_repetitions(draft: EntryDraft) -> list[EntryDraft]:

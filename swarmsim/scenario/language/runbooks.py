@@ -18,28 +18,26 @@ from typing import Any
 
 from swarmsim.api.values import Micros, parse_duration
 from .problems import Path, ProblemCollector
-from .repetition import EntryDraft, Runbook, node_batches, nth_label
+from .repetition import MAX_ENTRIES, EntryDraft, Runbook, node_batches, nth_label
 from .resolved import TimelineEntry
 from .selectors import EACH, KnownNames
 from .time_refs import RunbookStep, TimeRef
 
 RUNBOOK_KEYS = ("for_each", "do", "at", "when", "wait", "name", "parallel", "every", "repeat")
-#: The largest timeline to which runbooks may be expanded.
-MAX_ENTRIES = 5_000
 _WITH_EACH = re.compile(rf"(?<![a-zA-Z])(?:[a-z]+[-_])?{EACH}(?![a-zA-Z])(?:[-_][a-z]+)?")
 
 
 def expand_runbook(
-    runbook: Runbook, steps: list[EntryDraft], entries_before: int, known: KnownNames, problems: ProblemCollector
+    runbook: Runbook, steps: list[EntryDraft], other_entries: int, known: KnownNames, problems: ProblemCollector
 ) -> list[EntryDraft]:
     """Return the steps for each batch. After a problem, return them for one node, so that anchors can name them."""
     path = ("timeline", steps[0].index, "for_each")
     batches = node_batches(runbook.nodes, runbook.repeat.parallel or 1, path, path, known, problems)
-    if entries_before + len(batches) * len(steps) > MAX_ENTRIES:
+    if other_entries + len(batches) * len(steps) > MAX_ENTRIES:
         text = f"`for_each` makes the timeline longer than {MAX_ENTRIES} entries; write a larger `parallel`"
         problems.add(path, text)
         batches = []
-    room = (MAX_ENTRIES - entries_before) // (len(batches) * len(steps)) if batches else 0
+    room = (MAX_ENTRIES - other_entries) // (len(batches) * len(steps)) if batches else 0
     rounds = _count_rounds(runbook, room, (*path[:2], "repeat"), known, problems) if batches else 1
     entries: list[EntryDraft] = []
     for round_ in range(rounds):

@@ -26,7 +26,7 @@ from pydantic import (
 from swarmsim.api import behaviour
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.states import TaskState, UpdateState
-from swarmsim.api.values import Micros, is_integer, parse_duration
+from swarmsim.api.values import is_integer, parse_duration
 from swarmsim.text import describe_value, format_names, number_word, quoted_number_error, suggest
 from ..compose.units import format_scalar
 from ..faults.base import AfterWrite, AwayUntil, Fault, Times
@@ -44,7 +44,6 @@ Counts = tuple[int, int | None]
 Verb = TypeVar("Verb", bound=type[Fault] | type[Step])
 
 COMPOSE_KEYS = ("services", "networks", "volumes", "secrets", "configs")
-TEN_YEARS: Micros = 3653 * 86_400_000_000
 MAX_SEED = 2**63 - 1
 #: The values of `checks:` (docs/checks.md#invariants).
 CHECK_SETS = ("standard", "invariants", "compare", "all")

@@ -15,7 +15,15 @@ from typing import Any, NamedTuple, Protocol
 
 from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.records import dataclass
-from swarmsim.api.values import Micros, format_duration, format_times, is_integer, parse_duration, parse_duration_range
+from swarmsim.api.values import (
+    TEN_YEARS,
+    Micros,
+    format_duration,
+    format_times,
+    is_integer,
+    parse_duration,
+    parse_duration_range,
+)
 from swarmsim.text import format_names, suggest
 from ..moment import Moment
 
@@ -230,7 +238,7 @@ class AnchorResolver:
         return tuple(replace(time_ref, anchor=label + suffix) for label in self.repetitions(time_ref.entry))
 
     def check(self, time_ref: TimeRef) -> None:
-        """Raise `ValueError` if the anchor is unknown or has no end, or if the time is after `duration`."""
+        """Raise `ValueError` if the anchor is unknown or has no end, or if the time is after the run."""
         if time_ref.entry is not None:
             entry = self.find(str(time_ref.anchor))
             if time_ref.at_end and not self._may_end(entry):
@@ -238,10 +246,10 @@ class AnchorResolver:
                 reason = "is instantaneous" if is_instant else "lasts until the end of the run; give it a `for:`"
                 name = entry.label if time_ref.entry in self.runbooks else time_ref.entry
                 raise ValueError(f"`{time_ref.anchor}`: `{name}` has no end because it {reason}")
-        if self.duration is None:
-            return
-        earliest = self.earliest(time_ref)
-        if earliest is not None and earliest > self.duration:
+        earliest = self.earliest(time_ref) or 0
+        if self.duration is None and earliest > TEN_YEARS:
+            raise ValueError(f"this is not before {format_duration(earliest)}, but a run lasts at most ten years")
+        if self.duration is not None and earliest > self.duration:
             # Show the computed time only for an anchor; a plain duration is already in the message.
             at = "" if time_ref.anchor is None else f", not before {format_duration(earliest)}"
             raise ValueError(

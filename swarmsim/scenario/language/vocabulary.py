@@ -24,7 +24,8 @@ VERBS: Mapping[str, type[Action]] = ChainMap({}, faults.BY_VERB, steps.BY_VERB) 
 VALUE_FORMS = {
     "duration": (
         "Numbers with the units `us`, `ms`, `s`, `m`, `h`, `d`, `w` and `y` (365 days), or their names, largest "
-        "first: `16.5s`, `1m30s`, `30 days`, `1 h 54 min`. Even `0s` needs its unit. For a month, write `30d`."
+        "first: `16.5s`, `1m30s`, `30 days`, `1 h 54 min`. Even `0s` needs its unit. For a month, write `30d`. The "
+        "limit is ten years, except for `mtbf` and the settings of Docker."
     ),
     "duration or range": (
         "A duration, or `1s..3s` with a unit at both ends. Each use picks a uniformly random number of "

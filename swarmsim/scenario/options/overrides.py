@@ -177,12 +177,12 @@ class Overrides:
         return [*self._rate_entries(), *map(crash_entry, self.crash), *map(request_entry, self.request)]
 
     def _rate_entries(self) -> list[dict[str, Any]]:
-        from ..language.rates import parse_mean
+        from ..language.rates import MAX_MTBF, parse_mean
 
         means = {name: text for name, text in (("mtbf", self.mtbf), ("mttr", self.mttr)) if text is not None}
         for name, text in means.items():
             try:
-                parse_mean(text)
+                parse_mean(text, MAX_MTBF)  # the scenario checks the shorter limit of `mttr`
             except ValueError as error:
                 raise SwarmsimError(f"--{name}: {error}") from None
         if len(means) == 1:

@@ -26,7 +26,15 @@ from ..language import selectors, time_refs
 from ..language.hints import intended_word, likely_keys
 from ..language.problems import ProblemCollector, unknown_key
 from ..language.rates import RATE_KEYS, parse_rate
-from ..language.repetition import REPEAT_KEYS, EntryDraft, Runbook, expand_batches, expand_repetitions, parse_repeat
+from ..language.repetition import (
+    REPEAT_KEYS,
+    EntryDraft,
+    Runbook,
+    check_length,
+    expand_batches,
+    expand_repetitions,
+    parse_repeat,
+)
 from ..language.resolved import TimelineEntry
 from ..language.runbooks import RUNBOOK_KEYS, expand_runbook, parse_period
 from ..language.selectors import EACH, NODE_OF_EVENT, KnownNames, TargetOf, flatten
@@ -69,6 +77,11 @@ def parse_drafts(data: Any, problems: ProblemCollector) -> tuple[list[EntryDraft
             results.append(read_draft(index, item, problems))
     valid = [draft for draft in results if draft is not None]
     _assign_labels(valid)
+    length = len(valid)
+    for draft in valid:
+        length += draft.repeat.times - 1
+        if draft.repeat.times > 1 and not check_length(length, (*draft.path, "times"), problems):
+            return valid, False
     return [copy for draft in valid for copy in expand_repetitions(draft)], len(valid) == len(results)
 
 
@@ -380,11 +393,18 @@ def _expand(
     """Replace the entries that have `parallel` or `for_each` with ordinary ones."""
     known.entries = AnchorResolver(drafts, duration)
     expanded: list[EntryDraft] = []
-    for (_, runbook), group in groupby(drafts, lambda draft: (draft.index, draft.runbook)):
-        if runbook is None:
-            expanded += [batch for draft in group for batch in expand_batches(draft, known, problems)]
-        else:
-            expanded += expand_runbook(runbook, list(group), len(expanded), known, problems)
+    remaining = len(drafts)
+    for (index, runbook), group in groupby(drafts, lambda draft: (draft.index, draft.runbook)):
+        own = list(group)
+        remaining -= len(own)
+        others = len(expanded) + remaining
+        if runbook is not None:
+            expanded += expand_runbook(runbook, own, others, known, problems)
+            continue
+        batches = [batch for draft in own for batch in expand_batches(draft, known, problems)]
+        is_split = len(batches) > len(own)
+        fits = not is_split or check_length(others + len(batches), ("timeline", index, "parallel"), problems)
+        expanded += batches if fits else own
     return expanded
 
 
@@ -542,8 +562,8 @@ def check_anchors(timeline: list[TimelineEntry], resolver: AnchorResolver, probl
     """Report start times that are circular, refer to unknown entries, or come after the end of the run."""
     reported_cycles: set[frozenset[str]] = set()
     for entry in timeline:
-        if entry.step and entry.repeats and problems.collected:
-            continue  # the problem would be reported again for every node
+        if entry.repeats and problems.collected:
+            continue  # the problem would be reported again for every repetition
         path = (*entry.path[:2], "at")
         cycle = resolver.cycle_message(entry)
         if cycle:

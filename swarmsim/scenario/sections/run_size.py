@@ -22,6 +22,7 @@ from swarmsim.api.specs import (
 )
 from swarmsim.api.values import Micros
 from ..faults.base import LinkFault
+from ..language.network_and_raft import timer_ticks
 from ..language.selectors import candidates
 from ..steps.scale import Scale
 from ..steps.update import Update
@@ -43,6 +44,8 @@ MIN_PLACEMENT_TIME: Micros = 100_000
 #: While heartbeats are not skipped, a simulated hour takes at least SECONDS_PER_HOUR of real time. If that adds up to
 #: more than SLOW_RUN_SECONDS, the run gets a warning.
 SECONDS_PER_HOUR, SLOW_RUN_SECONDS = 0.4, 30
+#: With `probes: exact`, each heartbeat and probe takes at least this much real time.
+SECONDS_PER_HEARTBEAT = 0.00002
 HOUR: Micros = 3_600_000_000
 
 
@@ -110,7 +113,13 @@ def heartbeat_warnings(
     cluster: ClusterConfig, managers: Sequence[str], timeline: Sequence[TimelineEntry], duration: Micros
 ) -> list[str]:
     """Return a warning if heartbeats cannot be skipped for long enough to make the run slow."""
-    times = Counter[str]()
+    times, seconds_per_hour = Counter[str](), SECONDS_PER_HOUR
+    duration = duration or max((entry.at.low for entry in timeline), default=0)
+    if cluster.probes == "exact":
+        times["`probes` is `exact`"] = duration
+        ticks, _ = timer_ticks(cluster.raft, cluster.swarm.heartbeat_tick, cluster.swarm.election_tick)
+        heartbeats = (len(managers) - 1) * HOUR / (ticks * cluster.raft.unit)
+        seconds_per_hour = max(seconds_per_hour, heartbeats * SECONDS_PER_HEARTBEAT)
     if cluster.network.loss:
         times["the network loses packets"] = duration
     for entry in timeline:
@@ -119,8 +128,8 @@ def heartbeat_warnings(
             times[f"`{entry.verb}` is active"] += _active_time(entry, duration)
     for cause, length in times.most_common(1):
         hours = min(length, duration) / HOUR
-        if hours * SECONDS_PER_HOUR > SLOW_RUN_SECONDS:
-            cost = f"the run can take {hours * SECONDS_PER_HOUR / 60:.0f} min or more"
+        if hours * seconds_per_hour > SLOW_RUN_SECONDS:
+            cost = f"the run can take {hours * seconds_per_hour / 60:.0f} min or more"
             return [f"{cause} for about {hours:.0f} hours, in which every heartbeat is simulated: {cost}"]
     return []
 

@@ -10,7 +10,7 @@ from swarmsim.errors import ComponentError, Problem, ScenarioError
 from swarmsim.text import closest_match, describe_value, quoted_number_error, suggest
 from ..files.file_kinds import TOP_KEYS, describe_foreign_file
 from ..language.problems import ProblemCollector, unknown_key
-from ..language.schema import CHECK_SETS, MAX_SEED, TEN_YEARS
+from ..language.schema import CHECK_SETS, MAX_SEED
 from ..options.overrides import plain_text
 
 
@@ -35,7 +35,7 @@ def check_keys(data: Any, problems: ProblemCollector) -> None:
 def parse_run_length(value: Any) -> Micros:
     """Parse the value of `duration` or `stop_at`."""
     micros = parse_duration(value)
-    if not 0 < micros <= TEN_YEARS:
+    if not micros:
         raise ValueError(f"`{value}` is out of range; it must be more than 0s and at most ten years")
     return micros
 

@@ -8,7 +8,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from swarmsim.api.specs import ServiceSpec
-from swarmsim.api.values import UNITS, Micros, parse_duration
+from swarmsim.api.values import UNITS, Micros, parse_any_duration
 from swarmsim.world.sim.registry import repository
 from .traefik import Mistake, Target, is_exposed, possible_routes
 
@@ -73,5 +73,5 @@ def _configured_period(proxy: ServiceSpec) -> Micros:
         if not re.fullmatch(r"([\d.](us|ms|[smhd])?)+", value):
             continue  # Traefik does not know forms such as `1min`
         with suppress(ValueError):
-            return int(value) * UNITS["s"] if value.isdigit() else parse_duration(value)
+            return int(value) * UNITS["s"] if value.isdigit() else parse_any_duration(value)
     return 0

@@ -15,10 +15,10 @@ from pydantic import BeforeValidator, Field, StrictBool, WithJsonSchema, model_v
 
 from swarmsim.api.messages import UpdateCluster
 from swarmsim.api.specs import ExternalCa
-from swarmsim.api.values import format_duration, is_integer
+from swarmsim.api.values import format_duration, is_integer, parse_any_duration
 from swarmsim.text import quoted_number_error
 from swarmsim.trace.disturbs import Disturbs
-from .base import ApiCalls, Duration, HistoryLimit, Step, StepContext, call, find_cluster, format_scalar
+from .base import ApiCalls, HistoryLimit, Step, StepContext, call, find_cluster, format_scalar
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -64,6 +64,7 @@ def parse_external_ca(value: Any) -> Any:
 
 ExternalCas = Annotated[Any, BeforeValidator(parse_external_ca), WithJsonSchema({"type": "string"})]
 Count = Annotated[int, BeforeValidator(parse_count), WithJsonSchema({"type": "integer", "minimum": 0})]
+AnyDuration = Annotated[int, BeforeValidator(parse_any_duration), WithJsonSchema({"type": "string"})]
 ClusterName = Annotated[
     str, BeforeValidator(parse_cluster_name), WithJsonSchema({"type": "string", "enum": ["default"]})
 ]
@@ -92,10 +93,12 @@ class UpdateSwarm(Step):
     task_history_limit: HistoryLimit | None = Field(
         None, description="How many tasks are kept for each slot, from its next new task on. -1 keeps all."
     )
-    dispatcher_heartbeat: Duration | None = Field(
+    dispatcher_heartbeat: AnyDuration | None = Field(
         None, description="The heartbeat period, from each node's next heartbeat on."
     )
-    cert_expiry: Duration | None = Field(None, description="The lifetime of certificates that are issued afterwards.")
+    cert_expiry: AnyDuration | None = Field(
+        None, description="The lifetime of certificates that are issued afterwards."
+    )
     snapshot_interval: Count | None = Field(None, description="The number of log entries between snapshots.")
     keep_old_snapshots: Count | None = Field(None, description="How many older snapshots are kept.")
     log_entries_for_slow_followers: Count | None = Field(

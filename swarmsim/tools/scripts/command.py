@@ -18,10 +18,10 @@ from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 from typing import IO, Any
 
-from swarmsim.api.values import Micros
+from swarmsim.api.values import TEN_YEARS, Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.progress import EntryState
-from swarmsim.scenario.language.schema import TEN_YEARS, CommandConfig
+from swarmsim.scenario.language.schema import CommandConfig
 from swarmsim.scenario.survival.failure_cases import time_of_jobs
 from ..serve.command_clock import EPOCH, REQUEST_LATENCY, CommandClock
 from ..serve.server import Server

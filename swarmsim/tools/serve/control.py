@@ -9,12 +9,11 @@ from typing import Any
 from starlette.requests import ClientDisconnect, Request
 from starlette.types import Receive, Scope, Send
 
-from swarmsim.api.values import Micros, format_duration, parse_duration
+from swarmsim.api.values import TEN_YEARS, Micros, format_duration, parse_duration
 from swarmsim.errors import ApiError, SwarmsimError
 from swarmsim.runner.progress import EntryState
 from swarmsim.runner.result import Result
 from swarmsim.scenario.files.writer import as_file
-from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.text import format_names, suggest
 from .echoed_values import without_echoed_values
 from .protocol import error_response, json_response, read_body

@@ -20,13 +20,12 @@ from swarmsim.analysis.judging.end_state import PROGRAM, UPDATE
 from swarmsim.analysis.judging.program_expectations import lasting_conditions
 from swarmsim.analysis.judging.rhythm import describe_stopped_jobs
 from swarmsim.analysis.judging.same_end import MAX_SETTLING, Undisturbed, describe_interruption
-from swarmsim.api.values import Micros, format_duration
+from swarmsim.api.values import TEN_YEARS, Micros, format_duration
 from swarmsim.bugs import describe_bug
 from swarmsim.errors import ComponentError, SwarmsimError
 from swarmsim.runner.batch.interruptions import Interruption, run_interrupted
 from swarmsim.runner.result import Result
 from swarmsim.scenario.language.resolved import Expectation
-from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.arguments import read_count
 from swarmsim.scenario.run_spec import RunSpec

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from decimal import Decimal
 from typing import NamedTuple
 
-from swarmsim.api.values import format_duration, parse_duration
+from swarmsim.api.values import format_duration, parse_any_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.settings import Setting
 
@@ -105,7 +105,7 @@ def parse_number(text: str) -> tuple[Decimal | None, str | None]:
     match = _NUMBER.fullmatch(text)
     if match is None or match[2]:
         try:
-            return Decimal(parse_duration(text)), None
+            return Decimal(parse_any_duration(text)), None
         except ValueError:
             pass
     return (Decimal(match[1]), match[2]) if match else (None, "")

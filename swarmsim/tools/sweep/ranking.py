@@ -17,10 +17,9 @@ from swarmsim.advice.survive.bench import Bench
 from swarmsim.advice.survive.changes import NO_LABELS, Change, list_changes
 from swarmsim.advice.survive.examination import Examination
 from swarmsim.advice.survive.report import Report
-from swarmsim.api.values import UNITS, Micros, format_duration, parse_duration
+from swarmsim.api.values import TEN_YEARS, UNITS, Micros, format_duration, parse_any_duration, parse_duration
 from swarmsim.blocks import paragraph
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.settings import Setting
 from swarmsim.scenario.run_spec import RunSpec
@@ -93,7 +92,7 @@ class Ranking:
 
     def __init__(self, spec: RunSpec) -> None:
         self._spec = RunSpec(spec.file, spec.overrides.printable())
-        self._mtbf, self._mttr = parse_duration(spec.overrides.mtbf), parse_duration(spec.overrides.mttr)
+        self._mtbf, self._mttr = parse_any_duration(spec.overrides.mtbf), parse_duration(spec.overrides.mttr)
         self._changes: list[Change] = []
         self._untried: list[Change] = []
         self.is_interrupted = False

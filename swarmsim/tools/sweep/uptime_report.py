@@ -6,9 +6,8 @@ from collections.abc import Iterator, Sequence
 
 from swarmsim.analysis.checks.uptime_summary import describe_cause, describe_shares
 from swarmsim.api.grouping import group_by
-from swarmsim.api.values import format_duration
+from swarmsim.api.values import TEN_YEARS, format_duration
 from swarmsim.blocks import paragraph
-from swarmsim.scenario.language.schema import TEN_YEARS
 from swarmsim.text import count_of, format_rough, join_and
 from .dense_runs import MIN_UNSEEN
 from .formatting import format_estimate, format_number, format_time, format_time_estimate, without_repeats

@@ -60,9 +60,6 @@ from .registry import DENIAL_DELAY, REGISTRY_TIMEOUT, Registry, pull_errors, sto
 from .shutdown import EXIT_KILLED, Shutdown
 from .storage import COMMANDS, CsiBackend, driver_of
 
-#: The engine's grace period for `docker stop`, if the service sets none (api/defaults/service.go).
-STOP_GRACE: Micros = 10_000_000
-
 #: The error for a command that is missing from the image (executor/container/controller.go `Start`, containerd, runc).
 START_FAILED = (
     "starting container failed: failed to create task for container: failed to create shim task: "
@@ -685,8 +682,7 @@ class Engine:
 
 def _stop_grace_period(task: Task) -> Micros:
     """Return the time from SIGTERM to SIGKILL, in whole seconds (moby executor/container/adapter.go `shutdown`)."""
-    period = task.spec.container.stop_grace_period
-    return STOP_GRACE if period is None else period // SECOND * SECOND
+    return task.spec.container.stop_grace // SECOND * SECOND
 
 
 def _no_such_container(task: Task) -> EffectFailure:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import swarmsim
-from swarmsim.analysis.invariants.endpoints import MISSING, check_endpoints
+from swarmsim.analysis.invariants.endpoints import MISSING, STALE, check_endpoints
 from swarmsim.swarm.gossip import network_db, repair
 from swarmsim.swarm.gossip.remote_state import RemoteState
 from swarmsim.trace.events import EndpointLearned
@@ -68,3 +68,31 @@ def test_a_spreading_join_does_not_excuse_a_node_that_has_long_known_it(monkeypa
     nodes = nodes_without_endpoint(after_a_lost_join(170))
 
     assert "m2" in nodes and "m1" not in nodes
+
+
+def with_large_rows(duration: str) -> swarmsim.Result:
+    """Only syncs carry the endpoints of `web`. The kill replaces one of them."""
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 29},
+        services={"web": {"image": "web:1", "ports": ["1001-1200:1001-1200"], "deploy": {"mode": "global"}}},
+        timeline=[{"at": "230s", "kill": "web.w1"}],
+        duration=duration,
+    )
+    return swarmsim.run(scenario)
+
+
+@pytest.mark.slow
+def test_an_endpoint_that_fits_no_packet_may_be_missing_or_stale_while_it_spreads() -> None:
+    result = with_large_rows("327s")
+
+    assert not list(check_endpoints(result))
+    for host in result.cluster.hosts.values():
+        host.drivers["gossip"].machine.state.db.large_rows.clear()
+    assert {problem.kind for problem in check_endpoints(result)} == {MISSING, STALE}
+
+
+@pytest.mark.slow
+def test_an_endpoint_that_fits_no_packet_and_stops_spreading_is_a_violation(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(repair, "ensure_sync", lambda state, out: None)
+
+    assert MISSING in {problem.kind for problem in check_endpoints(with_large_rows("400s"))}
