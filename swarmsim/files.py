@@ -16,6 +16,7 @@ import zlib
 from collections.abc import Collection, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
+from functools import partial
 from pathlib import Path
 from typing import IO, AnyStr, BinaryIO
 
@@ -163,10 +164,10 @@ def is_closed_pipe(error: OSError) -> bool:
     return isinstance(error, BrokenPipeError)
 
 
-def replace_file(path: str | os.PathLike[str], chunks: Chunks) -> None:
+def replace_file(path: str | os.PathLike[str], chunks: Chunks, is_private: bool = False) -> None:
     """Write a file atomically, so that an error or Ctrl-C leaves the previous content intact.
 
-    A symbolic link is followed, and the permissions of an existing file are kept.
+    A symbolic link is followed. Only its owner can read a private file; any other keeps its permissions.
     """
     if is_stream(path):
         sys.stdout.flush()
@@ -176,9 +177,10 @@ def replace_file(path: str | os.PathLike[str], chunks: Chunks) -> None:
     target = Path(os.path.realpath(path))
     temporary = target.with_name(f".swarmsim-{os.urandom(6).hex()}.tmp")
     try:
-        with open(temporary, "xb") as out:
-            with suppress(OSError):  # the file is new, or the file system does not support permissions
-                shutil.copymode(target, temporary)
+        with open(temporary, "xb", opener=partial(os.open, mode=0o600 if is_private else 0o666)) as out:
+            if not is_private:
+                with suppress(OSError):  # the file is new, or the file system does not support permissions
+                    shutil.copymode(target, temporary)
             write_chunks(out, chunks)
             out.flush()
             os.fsync(out.fileno())

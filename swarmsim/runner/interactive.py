@@ -503,7 +503,7 @@ class Cluster(VerbMethods):
         comments = [f"Question: {scenario.question or 'what happens?'}", "Recorded from a live simulation."]
         Path(file).parent.mkdir(parents=True, exist_ok=True)
         data = relocate_paths(scenario.data, scenario.file, file, same_digest=True)
-        replace_file(file, [as_file(data, comments, self.simulation.result().stamp)])
+        replace_file(file, [as_file(data, comments, self.simulation.result().stamp)], is_private=True)
 
 
 def _not_a_manager(name: object, managers: Sequence[str]) -> SwarmsimError:

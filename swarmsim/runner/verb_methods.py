@@ -903,7 +903,8 @@ class VerbMethods:
         /secrets/NAME`.
 
         `swarmsim serve` records its clients' requests as such steps, with `live: true`, and a replay adjusts them to
-        the current versions, IDs and timing. Without `live`, the request is sent exactly as written.
+        the current versions, IDs and timing. Without `live`, the request is sent exactly as written. A variable such as
+        `KEY=SAME_AS_web_1` has the value that the scenario gives `web`; a higher number stands for one of its deploys.
 
         In a scenario file: {api: "POST /secrets/create", body: {Name: key}, secret_size: 12}
 

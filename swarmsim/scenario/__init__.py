@@ -2,8 +2,8 @@
 
 Read `loader.py` first. Front ends load files through `run_spec.py`, which also applies the command-line options. For a
 stack file without a scenario, it calls `stack_file.py`. Faults and steps share the base class in `action.py`.
-`portable.py` embeds a scenario's stack files, and leaves out their secrets. `catalogue.py` reads the facts about other
-software.
+`portable.py` embeds a scenario's stack files, and leaves out their secrets, and `saved_failures.py` leaves them out of
+the files that repeat failures. `catalogue.py` reads the facts about other software.
 
     language/       the keys that a scenario may have, and its syntax for times and targets
     sections/       reads and checks `cluster`, `timeline`, `expect` and the simple keys

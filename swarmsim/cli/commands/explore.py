@@ -387,6 +387,7 @@ def _report_outdated(log: RunLog[GeneratedRun]) -> None:
 def _run_matrix(base: Scenario, options: _Options, counts: ComponentCounts) -> int:
     """Run and print the crash matrix, with a row for each step, and then the cases that did not recover."""
     from swarmsim.scenario.files.writer import as_file, relocate_paths
+    from swarmsim.scenario.saved_failures import without_variables
     from swarmsim.tools.explore.matrix import matrix
 
     rows: dict[str, dict[str, MatrixRun]] = {}
@@ -405,7 +406,7 @@ def _run_matrix(base: Scenario, options: _Options, counts: ComponentCounts) -> i
     for cell in failed[:MAX_MATRIX_FAILURES]:
         path = str(Path(options.out) / f"explore-{cell.step.replace(' ', '-')}-{cell.role.replace(' ', '-')}.yaml")
         question = f"Question: does the swarm recover when {cell.role} crashes right after: {cell.step}?"
-        keys = {**(cell.spec.keys or {}), "seed": cell.seed}
+        keys = without_variables({**(cell.spec.keys or {}), "seed": cell.seed}, base.file)
         path = write_numbered(path, as_file(relocate_paths(keys, base.file, path), [question]))
         command = f"swarmsim run {shell_path(path)}"
         if cell.worker_died:
@@ -469,6 +470,7 @@ def _default_scenario(overrides: Overrides) -> Scenario:
 def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str) -> None:
     """Report the failures with one cause: their number, their description, and the smallest scenario for them."""
     from swarmsim.scenario.files.writer import as_file, relocate_paths
+    from swarmsim.scenario.saved_failures import without_variables
     from swarmsim.tools.explore.smallest import smallest_failure
 
     failure, data = smallest_failure(base, failures)
@@ -477,5 +479,7 @@ def _report_cause(failures: list[GeneratedRun], base: Scenario | None, out: str)
     path = str(Path(out) / f"explore-{failure.seed}.yaml")
     question = COMPARISON_QUESTION if base is not None and base.compares else RECOVERY_QUESTION
     comments = [f"Question: {question}", f"Found:    {text}"]
-    path = write_numbered(path, as_file(data if base is None else relocate_paths(data, base.file, path), comments))
+    if base is not None:
+        data = relocate_paths(without_variables(data, base.file), base.file, path)
+    path = write_numbered(path, as_file(data, comments))
     echo(f"  again: swarmsim run {shell_path(path)}" + ("" if failure.reasons else " --strict"))

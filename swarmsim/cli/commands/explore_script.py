@@ -10,9 +10,11 @@ from typing import Any, NamedTuple
 from swarmsim.analysis.checks.outcome import OutcomeTally
 from swarmsim.api.grouping import group_pairs
 from swarmsim.runner.batch.record import NamedRecord, exit_code
+from swarmsim.scenario.files.hidden_values import with_placeholders
 from swarmsim.scenario.files.writer import as_file, as_flow, relocate_paths, with_recorded_command
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.saved_failures import without_variables
 from swarmsim.text import count_of
 from swarmsim.tools.explore.script_search import REPEATS, Case, CaseResult, ScriptSearch, violations_of
 from swarmsim.tools.explore.situations import SituationCounts
@@ -158,6 +160,7 @@ def _report(search: ScriptSearch, failures: list[CaseResult], out: str, may_repe
         if not (failed and is_deterministic):
             rate = f"{len(failed)} of {REPEATS} repetitions failed in this way"
             remarks.append(f"the command is not deterministic: its requests differ from run to run; {rate}")
+    data = with_placeholders(without_variables(data, search.file))
     others = [f"also when {failure.hit}" for failure in failures if failure.hit and failure is not example]
     details = [
         *_limited([f"also: {text}" for text in texts[1:]]),

@@ -114,7 +114,7 @@ def inject(
     if action == "save" and value is not None:
         outputs = Outputs({"scenario": divert_text(ctx, value)}, force)
         exported = call_server(server, "export", file=os.path.abspath(value if is_file_name(value) else "-"))
-        outputs.write("scenario", [exported["text"]])
+        outputs.write("scenario", [exported["text"]], is_private=True)
         echo(f"saved {value} (digest {exported['digest'][:12]}); again: swarmsim run {shell_path(value)}")
     elif action == "report":
         report = call_server(server, "report")

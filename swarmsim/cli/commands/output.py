@@ -136,7 +136,7 @@ class Outputs:
     def __contains__(self, kind: str) -> bool:
         return kind in self.paths
 
-    def write(self, kind: str, chunks: Chunks) -> None:
+    def write(self, kind: str, chunks: Chunks, is_private: bool = False) -> None:
         """Write one of the files atomically. Check its path again, because the run may have read or created it."""
         path = self.paths[kind]
         if is_file_name(path):
@@ -148,7 +148,7 @@ class Outputs:
                 with open(_saved_stdout[0] if _saved_stdout else 1, "wb", closefd=False) as out:
                     write_chunks(out, chunks)
             else:
-                replace_file(path, chunks)
+                replace_file(path, chunks, is_private)
 
     def write_json(self, kind: str, data: object) -> None:
         self.write(kind, [json.dumps(data, indent=2, ensure_ascii=False), "\n"])

@@ -15,7 +15,16 @@ from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.terminal import print_lines
 from swarmsim.text import shell_join, shell_path
 from .option_groups import with_overrides
-from .output import DEFAULT_FOLDER, Force, Outputs, echo, folder_for_failures, output_option, write_numbered
+from .output import (
+    DEFAULT_FOLDER,
+    Force,
+    Outputs,
+    echo,
+    ensure_writable,
+    folder_for_failures,
+    output_option,
+    write_numbered,
+)
 from .report_options import Strict
 from .script import AllowDaemon, XSim, parse_x_sim, script_of, with_script_options
 from .seeds import Seed
@@ -174,7 +183,7 @@ def _save(server: Server, outputs: Outputs) -> None:
 
     path = outputs.paths["scenario"]
     result = server.simulation.result(path)
-    outputs.write("scenario", [scenario_text(result)])
+    outputs.write("scenario", [scenario_text(result)], is_private=True)
     echo(f"saved {path} (digest {result.digest[:12]}); again: swarmsim run {shell_path(path)}", sys.stderr)
 
 
@@ -185,7 +194,7 @@ def _report(finished_command: FinishedCommand, strict: bool) -> int:
     from swarmsim.tools.judged_run import judged
     from swarmsim.tools.scripts.command_verdict import Judge
     from swarmsim.tools.scripts.report import command_run_of
-    from swarmsim.tools.serve.control import report_lines, scenario_text
+    from swarmsim.tools.serve.control import failure_text, report_lines
 
     script_run = command_run_of(Judge(finished_command, as_test=True), os.path.join(DEFAULT_FOLDER, FAILED_RUN_NAME))
     result = judged(script_run.result, strict)
@@ -197,7 +206,9 @@ def _report(finished_command: FinishedCommand, strict: bool) -> int:
     images = {"images": finished_command.server.images} if finished_command.server.images else {}
     data = with_recorded_command(result.scenario.data, script_run.command, exit=script_run.returncode, **images)
     path = os.path.join(folder_for_failures(), FAILED_RUN_NAME)
-    result = replace(result, scenario=result.scenario.saved_as(write_numbered(path, scenario_text(result, data))))
+    ensure_writable(os.path.dirname(path))  # the scenario's paths lead through this folder
+    text = failure_text(replace(result, scenario=result.scenario.copy_with(file=path)), data)
+    result = replace(result, scenario=result.scenario.saved_as(write_numbered(path, text)))
     # Choose the subcommand for the `again:` line. `run` judges without `as_test`, so it accepts a failure that the
     # command itself reports. If `run` might pass, only `serve` repeats the failure.
     fails_as_test = script_run.returncode or finished_command.is_swarm_dissolved

@@ -4,8 +4,8 @@ The file has one JSON object per line: a header that describes what was run and 
 run. Lines are only appended. A log for a different scenario, input files or components is rejected. A log from another
 version of swarmsim is accepted and keeps its lines, but its runs are repeated below a new header.
 
-A log is often kept or shared, so it has no hidden value of a variable, and no fast hash of a file, which may contain
-only a password. Earlier releases wrote both, and their headers still match.
+A log is often kept or shared, so it has no value of a variable that may be secret, and no fast hash of a file, which
+may contain only a password. Earlier releases wrote both, and their headers still match.
 
 The first releases wrote the header `{"draws": ..., "explored": ...}`, without hashes. It counts as another version.
 """
@@ -37,8 +37,9 @@ _SLOW = "scrypt:"
 class RunLog(Generic[R]):
     """The log file of one command.
 
-    `subject` describes what is run, as JSON data. `key` identifies the run that a record belongs to. `encode` and
-    `decode` convert between a record and a JSON object, which must not have the key `log`.
+    `subject` describes what is run, as JSON data, and `written_subject` is the same without secrets. `key` identifies
+    the run that a record belongs to. `encode` and `decode` convert between a record and a JSON object, which must not
+    have the key `log`.
     """
 
     def __init__(
@@ -48,6 +49,7 @@ class RunLog(Generic[R]):
         subject: Any,
         inputs: Fingerprint,
         *,
+        written_subject: Any,
         key: Callable[[R], Hashable],
         encode: Callable[[R], Json],
         decode: Callable[[Json], R],
@@ -62,16 +64,13 @@ class RunLog(Generic[R]):
                 raise SwarmsimError(f"{path}: a log cannot detect changes in `{name}`; move your code to a .py file")
         self._plain_subject = json.loads(json.dumps(subject, default=str))
         self._plain_inputs = inputs
-        written = json.dumps(with_placeholders(subject), default=str)
-        files = dict(inputs.files)
-        if json.loads(written) != self._plain_subject:
-            files[_HIDDEN_VALUES] = json.dumps(self._plain_subject)
-        slow_inputs = inputs._replace(files={name: _slow_hash(text, written + name) for name, text in files.items()})
+        written, earlier = (json.dumps(with_placeholders(each), default=str) for each in (written_subject, subject))
+        self._subjects = written, earlier, json.dumps(self._plain_subject)  # the forms in all releases
         self._header: Json = {
             "log": command,
             "swarmsim": source_version(),
             "subject": json.loads(written),
-            "inputs": slow_inputs._asdict(),
+            "inputs": self._slow_inputs(written)._asdict(),
         }
         is_current = False  # the last header was written by this version of swarmsim
         for number, line in self._read_lines():
@@ -100,6 +99,14 @@ class RunLog(Generic[R]):
                 self._append(json.dumps(self._encode(record)) + "\n")
             yield record
 
+    def _slow_inputs(self, written: str) -> Fingerprint:
+        """Return the hashes for a header with this subject. They also cover the values that it leaves out."""
+        files = dict(self._plain_inputs.files)
+        if json.loads(written) != self._plain_subject:
+            files[_HIDDEN_VALUES] = json.dumps(self._plain_subject)
+        hashes = {name: _slow_hash(text, written + name) for name, text in files.items()}
+        return self._plain_inputs._replace(files=hashes)
+
     def _is_current(self, header: Json) -> bool:
         """Return whether this version of swarmsim wrote the header. Raise if it describes different runs."""
         expected = self._header
@@ -108,8 +115,7 @@ class RunLog(Generic[R]):
             is_same_subject = _without_cluster(header["explored"]) == _without_cluster(self._plain_subject)
         else:
             command = header["log"]
-            subjects = map(json.dumps, (expected["subject"], self._plain_subject))
-            is_same_subject = json.dumps(header["subject"]) in subjects  # compared as text, because the order matters
+            is_same_subject = json.dumps(header["subject"]) in self._subjects  # as text, because the order matters
         if command != expected["log"]:
             raise SwarmsimError(f"{self.path}: is a log of `swarmsim {command}`; {_ADVICE}")
         if not is_same_subject:
@@ -118,7 +124,9 @@ class RunLog(Generic[R]):
             return False
         stored = Fingerprint(**header["inputs"])
         is_slow = any(digest.startswith(_SLOW) for digest in stored.files.values())
-        changed = stored.differences(Fingerprint(**expected["inputs"]) if is_slow else self._plain_inputs)
+        changed = stored.differences(
+            self._slow_inputs(json.dumps(header["subject"])) if is_slow else self._plain_inputs
+        )
         if changed:
             raise SwarmsimError(f"{self.path}: was written before a change to {', '.join(changed)}; {_ADVICE}")
         return bool(header["swarmsim"] == expected["swarmsim"])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Self
 
 from pydantic import Field, StrictBool, StrictInt, StrictStr, WithJsonSchema, model_validator
@@ -18,13 +19,34 @@ if TYPE_CHECKING:
     from .daemon.api_writes import Write
 
 Body = Annotated[Any, WithJsonSchema({"type": ["object", "string"], "description": "JSON, as a mapping or as text"})]
+_SAME_AS = "=SAME_AS_"
+
+
+def variables_by_reference(stacks: Iterable[Any]) -> dict[str, str]:
+    """Return the variables of a scenario's stack and deploys, each by the text that stands for it in a request."""
+    return {
+        f"{variable.partition('=')[0]}{_SAME_AS}{spec.name}_{number}": variable
+        for number, stack in enumerate(stacks, 1)
+        for spec in stack.services
+        for variable in spec.task.container.env
+    }
+
+
+def with_variables(data: Any, replacements: Mapping[str, str]) -> Any:
+    """Return a copy of JSON data in which these texts are replaced."""
+    if isinstance(data, Mapping):
+        return {key: with_variables(item, replacements) for key, item in data.items()}
+    if isinstance(data, list):
+        return [with_variables(item, replacements) for item in data]
+    return replacements.get(data, data)
 
 
 class ApiRequest(Step):
     """Send an Engine API request for a change, such as to create or remove a secret or config: `DELETE /secrets/NAME`.
 
     `swarmsim serve` records its clients' requests as such steps, with `live: true`, and a replay adjusts them to the
-    current versions, IDs and timing. Without `live`, the request is sent exactly as written.
+    current versions, IDs and timing. Without `live`, the request is sent exactly as written. A variable such
+    as `KEY=SAME_AS_web_1` has the value that the scenario gives `web`; a higher number stands for one of its deploys.
     """
 
     verb: ClassVar[str] = "api"
@@ -66,7 +88,7 @@ class ApiRequest(Step):
             raise ValueError("`secret_number` does not fit into `secret_size` bytes") from None
         return self
 
-    def write(self) -> Write:
+    def write(self, variables: Mapping[str, str] | None = None) -> Write:
         """Parse the request into the object that executes it."""
         from swarmsim.api.docker_json import parse_body
         from .daemon.api_local import LOCAL_WRITES
@@ -74,6 +96,7 @@ class ApiRequest(Step):
 
         write_class, id, query = find_write(self.api, WRITES | LOCAL_WRITES)
         body = parse_body(self.body.encode()) if isinstance(self.body, str) else self.body or {}
+        body = with_variables(body, variables) if variables else body
         secret_data = self.secret_number.to_bytes(self.secret_size)
         return write_class(WriteRequest(id, query, body, secret_data, self.with_registry_auth, self.images))
 
@@ -82,7 +105,9 @@ class ApiRequest(Step):
         from .daemon.api_writes import CreateServiceWrite
         from .daemon.service_names import random_name, with_name
 
-        write, chosen = self.write(), context.sent_specs.chosen_names
+        stacks = (context.sent_specs.stack, *context.sent_specs.deploys.values())
+        variables = variables_by_reference(stacks) if _SAME_AS in str(self.body) else None
+        write, chosen = self.write(variables), context.sent_specs.chosen_names
         if not isinstance(write, CreateServiceWrite) or write.spec.name:
             return write
         taken = {*chosen.values(), *context.sent_specs.services}

@@ -48,6 +48,7 @@ from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.saved_failures import without_variables
 from swarmsim.swarm.ablation import RULES
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.raft.raft import RawNode
@@ -380,6 +381,7 @@ def open_log(path: str, base: Scenario | None) -> RunLog[GeneratedRun]:
         "explore",
         None if base is None else base.data,
         fingerprint(_loaders(base)),
+        written_subject=None if base is None else without_variables(base.data, base.file),
         key=lambda record: record.seed,
         encode=_to_log_line,
         decode=partial(_from_log, base_file(base)),

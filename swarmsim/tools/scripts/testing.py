@@ -24,7 +24,7 @@ from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.signals import TERMINATION_SIGNALS, postponing
 from swarmsim.text import shell_join
 from ..serve import processes
-from ..serve.control import scenario_text
+from ..serve.control import failure_text
 from ..serve.initial_scenario import Hosts, check_images, empty_swarm, prepare_for_serving
 from ..serve.server import Server
 from .command import open_session, use_command_clock
@@ -275,11 +275,11 @@ class ServedSwarm:
         return self._with_controller(self._call(self._control.result()))
 
     def report(self, path: str | os.PathLike[str]) -> str:
-        """Save the scenario, and return the text of the report, which ends with the command that replays it."""
+        """Save the scenario without secrets, and return the report, which ends with the command that replays it."""
         from swarmsim.analysis.report.page import again_lines, report_lines
 
         result = self._call(self._control.result(os.fspath(path)))
-        _write_new(os.fspath(path), scenario_text(result))
+        _write_new(os.fspath(path), failure_text(result, result.scenario.data))
         lines = [line.text for line in report_lines(self._with_controller(result), again=())]
         lines[-1] = lines[-1].removesuffix(f" · exit {result.exit_code}")  # no command has ended
         if (run := self._last_run) is not None and not run.verdict.passed:
@@ -291,7 +291,7 @@ class ServedSwarm:
         return "\n".join([*lines, *again_lines(result)])
 
     def save(self, path: str | os.PathLike[str]) -> str:
-        """Write a scenario that replays the run so far, and return the run's digest."""
+        """Write a scenario that replays the run so far and that only you can read. Return the run's digest."""
         exported = self._call(self._control.export(os.fspath(path)))
         _write_new(os.fspath(path), exported["text"])
         return exported["digest"]
@@ -300,7 +300,7 @@ class ServedSwarm:
 def _write_new(file: str, text: str) -> None:
     if os.path.lexists(file):
         raise SwarmsimError(f"{file} exists; choose another name")
-    replace_file(file, [text])
+    replace_file(file, [text], is_private=True)
 
 
 def _load(source: Scenario | str | os.PathLike[str], managers: Hosts, workers: Hosts, hosts: Hosts) -> Scenario:

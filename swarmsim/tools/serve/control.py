@@ -15,7 +15,7 @@ from swarmsim.runner.progress import EntryState
 from swarmsim.runner.result import Result
 from swarmsim.scenario.files.writer import as_file
 from swarmsim.text import format_names, suggest
-from .echoed_values import without_echoed_values
+from .echoed_values import without_echoed_values, without_sent_values
 from .protocol import error_response, json_response, read_body
 from .state import ServerState
 
@@ -179,7 +179,17 @@ def report_lines(result: Result, *again: str) -> list[str]:
     return [line.text for line in page.report_lines(result, again=again)]
 
 
-def scenario_text(result: Result, data: dict[str, Any] | None = None) -> str:
-    question = result.scenario.question or "what happens?"
-    comments = [f"Question: {question}", "Recorded by `swarmsim serve`, without the contents of secrets."]
-    return as_file(without_echoed_values(data or result.scenario.data, result.scenario), comments, result.stamp)
+def scenario_text(result: Result) -> str:
+    """Return a session that the user saves by name."""
+    data = without_echoed_values(result.scenario.data, result.scenario)
+    return _as_session(result, data, "without the contents of secrets")
+
+
+def failure_text(result: Result, data: dict[str, Any]) -> str:
+    """Return a session that is saved because it has failed."""
+    return _as_session(result, without_sent_values(data, result.scenario), "with placeholders for all secrets")
+
+
+def _as_session(result: Result, data: dict[str, Any], remark: str) -> str:
+    comments = [f"Question: {result.scenario.question or 'what happens?'}", f"Recorded by `swarmsim serve`, {remark}."]
+    return as_file(data, comments, result.stamp)

@@ -13,6 +13,7 @@ from swarmsim.runner.batch.record import EXIT_CODES
 from swarmsim.scenario.files.writer import as_file, relocate_paths
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec, script_suffix
+from swarmsim.scenario.saved_failures import without_variables
 from swarmsim.text import count_of, join_and, shell_path
 
 #: The first word of `Effect.summary`, and its form for several points.
@@ -62,7 +63,7 @@ class PointGroup:
         question = "Question: does the run end as it does without the interruption?"
         first, *others = self.effect.sentences
         comments = [question, f"Found:    {first}", *(f"          {sentence}" for sentence in others)]
-        return as_file(relocate_paths(self.keys, self.file, path), comments)
+        return as_file(relocate_paths(without_variables(self.keys, self.file), self.file, path), comments)
 
     def headline(self, tried: int) -> str:
         verb, _, rest = self.effect.summary.partition(" ")

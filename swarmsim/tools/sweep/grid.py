@@ -35,6 +35,7 @@ from swarmsim.scenario.options.class_text import ClassText, with_classes_of
 from swarmsim.scenario.options.seeds import Seeds, read_seeds
 from swarmsim.scenario.options.settings import Setting
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.saved_failures import without_variables
 from swarmsim.text import suggest
 from ..judged_run import run
 from .axes import Axis
@@ -195,12 +196,14 @@ class SweepPlan:
             for name, measure in self.measures.items()
             if name in _FIRST_METRICS or not self._has_default_measures  # so that logs of earlier releases match
         }
-        subject = {"variants": [load().data for load in self._loaders], "measures": measures, "service": self.service}
+        variants = [load() for load in self._loaders]
+        subject = {"variants": [each.data for each in variants], "measures": measures, "service": self.service}
         return RunLog(
             path,
             "sweep",
             subject,
             fingerprint(self._loaders, user_code(self.measures)),
+            written_subject={**subject, "variants": [without_variables(each.data, each.file) for each in variants]},
             key=lambda record: (record.variant, record.seed),
             encode=lambda record: {key: getattr(record, key) for key in _LOGGED_FIELDS},
             decode=self._from_log,

@@ -1,24 +1,22 @@
-"""No output of any command has a value that may be secret, and runs still repeat without that value."""
+"""Errors have no value that may be secret, and runs repeat without it. `test_secret_markers.py` tests all outputs."""
 
 from __future__ import annotations
 
 import hashlib
 import json
-import shlex
 import sys
-from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 import swarmsim
-from swarmsim.cli import app
 from swarmsim.runner.batch.fingerprint import fingerprint
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.saved_failures import without_variables
 from swarmsim.tools.play.session import Session
 from swarmsim.tools.scripts.testing import ServedSwarm
 from tests.support.command import Command
+from tests.tools.serve.clients import send
 
 MARKER = "zq7marker"
 #: Uses a variable in every kind of key that Docker only passes on. `db` fails when its node is lost.
@@ -50,32 +48,6 @@ GIVEN = (
     f"--managers 1 --workers 1 --env PASSWORD={MARKER} --env-file vars --set env.OTHER={MARKER} "
     f"--set services.db.environment.ROOT={MARKER}"
 )
-FAILING = "--crash w1@5s --set 'expect=[{service: db, running: 1, after: 10s, within: 5s}]'"
-UPDATE = "import docker; docker.from_env().services.get('s_web').force_update()"
-
-#: The arguments with which each command writes all its outputs.
-WRITERS = [
-    "survive --seeds 1 --jobs 1 --failure gone:w1 --fix fix.yml --baseline b.json --junit j.xml --json j.json "
-    "--markdown m.md --sarif s.sarif --html h.html",
-    f"run {FAILING} --out '' --record r.jsonl --trace t.jsonl --html h.html --json j.json --junit j.xml",
-    "run -o f.svg",
-    f"test {FAILING} --jobs 1 --junit j.xml --json j.json --baseline b.json",
-    "test --crash w1@5s+20s --crash-points --max-points 2 --jobs 1 --out out --junit j.xml --json j.json "
-    "--set 'expect=[{node: m1, running: 1}]'",
-    "validate --json j.json --junit j.xml",
-    "why web",
-    "diff --seed 1 --seed 2 --json j.json",
-    "sweep --set services.web.deploy.replicas=1,2 --seeds 1 --jobs 1 -o f.svg --csv c.csv --json j.json --log l",
-    "sweep --seeds 1 --jobs 1 --out out",
-    "explore --seeds 1..20 --first --jobs 1 --without restart-delay --out out --log l --json j.json --junit j.xml",
-    f"shrink {FAILING} -o small.yaml",
-    f"shrink {FAILING} --out out/",
-    f"serve -o session.yaml -- {shlex.join([sys.executable, '-c', UPDATE])}",
-]
-#: Options that name a file or folder, but no output.
-NOT_OUTPUTS = {"--nodes", "--env-file", "-c", "--socket-dir"}
-#: `play` is tested through its session below. `plan` and `why`, whose JSON is for a dump, have their own tests.
-TESTED_SEPARATELY = {"play", "plan", "why"}
 
 
 @pytest.fixture
@@ -100,48 +72,6 @@ def leaks(texts: dict[str, str]) -> list[str]:
     """Return the names of the texts that have the marker, or a plain hash of it."""
     digest = hashlib.sha256(MARKER.encode()).hexdigest()[:8]
     return [name for name, text in texts.items() if MARKER in text or digest in text]
-
-
-def commands_with_variables(group: Any) -> Iterator[Any]:
-    for command in group.commands.values():
-        if hasattr(command, "commands"):
-            yield from commands_with_variables(command)
-        elif any("--env" in option.opts for option in command.params):
-            yield command
-
-
-def test_the_table_has_every_output_of_every_command_that_takes_variables() -> None:
-    untested = []
-    for command in commands_with_variables(app.root_command()):
-        words = {word for line in WRITERS if line.split()[0] == command.name for word in line.split()}
-        paths = [option.opts[0] for option in command.params if option.metavar in ("FILE", "DIR")]
-        needed = {command.name, *(flag for flag in paths if flag.startswith("-"))} - NOT_OUTPUTS
-        if command.name not in TESTED_SEPARATELY:
-            untested += [f"{command.name} {word}" for word in sorted(needed - words)]
-
-    assert untested == []
-
-
-@pytest.mark.parametrize(
-    "line",
-    [
-        line if line[:3] in ("val", "why", "dif", "tes") else pytest.param(line, marks=pytest.mark.slow)
-        for line in WRITERS
-    ],
-    ids=lambda line: line.split()[0],
-)
-def test_no_output_has_a_hidden_value(command: Command, inputs: set[Path], line: str) -> None:
-    name, _, arguments = line.partition(" ")
-    if name == "serve":
-        without_values_in_files()
-
-    code, out, err = command(f"{name} s.yml {GIVEN} {arguments}")
-
-    written = outputs(inputs)
-    assert code in (0, 1), err
-    assert leaks({"terminal": out + err, **written}) == []
-    assert name != "explore" or any(path.endswith(".yaml") for path in written)
-    assert written or name in ("why", "diff")
 
 
 @pytest.mark.parametrize(
@@ -301,3 +231,88 @@ def test_a_log_with_values_and_plain_hashes_still_matches(command: Command, inpu
 
     assert "1 taken from l" in same.out
     assert changed.code == 2
+
+
+@pytest.mark.slow
+def test_a_log_with_the_values_of_its_scenario_and_slow_hashes_still_matches(command: Command) -> None:
+    data = {"cluster": {"managers": 1}, "services": {"a": {"image": "a", "environment": {"A": MARKER}}}}
+    Path("s.yaml").write_text(json.dumps(data))
+    line = "sweep s.yaml --seeds 1 --jobs 1 --out '' --log l"
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("swarmsim.tools.sweep.grid.without_variables", lambda data, file: data)  # as up to 0.12.0
+        command(line)
+    assert MARKER in Path("l").read_text()
+
+    assert "1 taken from l" in command(line).out
+
+
+@pytest.mark.slow
+def test_saved_requests_replay_the_same_run_without_any_value(inputs: set[Path]) -> None:
+    """The first request only sends the stack's values back, so it replaces no task. The others change them."""
+    import docker
+
+    stack = STACK.replace("secrets: [key]", "configs: [key]").replace("\nsecrets:", "\nconfigs:")
+    Path("s.yml").write_text(stack.replace("token=", "a token=").replace("== w1", "== m1"))
+    with ServedSwarm(swarmsim.load("s.yml", env={"PASSWORD": MARKER}, managers=1, workers=0)) as swarm:
+        client = docker.DockerClient(swarm.docker_host())
+        swarm.settle()
+        client.services.get("s_web").scale(2)
+        for value in (f"{MARKER}1", f"{MARKER}1", f"{MARKER}2"):
+            swarm.settle()
+            client.services.get("s_web").update(env=[f"KEY={value}"])
+        client.secrets.create(name="new", data=MARKER)
+        client.nodes.list()[0].update({"Role": "manager", "Availability": "active", "Labels": {"zone": "a"}})
+        client.services.create("a", name="a", constraints=["node.labels.zone==a"])
+        (config,) = send(swarm, "GET /configs").data
+        update = f"POST /configs/{config['ID']}/update?version={config['Version']['Index']}"
+        assert send(swarm, update, config["Spec"]).status == 200
+        client.close()
+        digest = swarm.settle().digest
+        swarm.report("failed.yaml")
+        swarm.save("named.yaml")
+
+    assert leaks(outputs(inputs)) == ["named.yaml"]
+    assert swarmsim.run("failed.yaml").digest == swarmsim.run("named.yaml").digest == digest
+
+
+@pytest.mark.slow
+def test_a_saved_request_is_still_refused_without_its_invalid_value(command: Command) -> None:
+    with ServedSwarm(managers=1, workers=0) as swarm:
+        container = {"Image": "a", "Env": ["A={{.Unknown}}" + MARKER]}
+        assert send(swarm, "POST /services/create", {"TaskTemplate": {"ContainerSpec": container}}).status == 400
+        swarm.settle()
+        swarm.report("failed.yaml")
+
+    assert leaks(outputs(set())) == []
+    assert swarmsim.run("failed.yaml").passed
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no permission bits")
+@pytest.mark.slow
+def test_only_its_owner_can_read_a_session(command: Command) -> None:
+    Path("served.yaml").touch()
+    Path("served.yaml").chmod(0o644)
+
+    command("serve --managers 1 --workers 0 -o served.yaml -- true")
+    swarmsim.Cluster(managers=1).save("cluster.yaml")
+    with ServedSwarm(managers=1, workers=0) as swarm:
+        swarm.save("fixture.yaml")
+
+    assert {Path(name).stat().st_mode & 0o777 for name in ("served.yaml", "cluster.yaml", "fixture.yaml")} == {0o600}
+
+
+def test_a_saved_failure_keeps_what_decides_its_run(inputs: set[Path]) -> None:
+    own = {"image": "postgres", "labels": {"max": "5"}, "environment": ["PGDATA=/data", "A=one"]}
+    data = {
+        "stack": "s.yml",
+        "env": {"TAG": "2", "PASSWORD": MARKER},
+        "services": {"own": own},
+        "timeline": [{"at": "5s", "update": "own", "environment": {"A": "two"}}],
+    }
+
+    assert without_variables(data, "s.yaml") == {
+        "stack": "s.yml",
+        "env": {"TAG": "2", "PASSWORD": "HIDDEN_PASSWORD"},
+        "services": {"own": {**own, "environment": ["PGDATA=/data", "A=HIDDEN_A"]}},
+        "timeline": [{"at": "5s", "update": "own", "environment": {"A": "HIDDEN_A_2"}}],
+    }
