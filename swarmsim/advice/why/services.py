@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 
 from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.grouping import group_pairs
+from swarmsim.api.health import HealthProbes, health_check
 from swarmsim.api.mounts import local_data
 from swarmsim.api.present import CURRENT, PREVIOUS, Activity, TaskNow
 from swarmsim.api.specs import FailureAction, Replicated, ServiceSpec, UpdateConfig, UpdateOrder
@@ -163,7 +164,9 @@ def _task_problem(swarm: ExaminedSwarm, service: PresentService, state: TaskNow,
     if task in service.unexplained:
         return _without_history(swarm, service)
     again = look_again(service.name)
-    expected = task.record.settings.restart_delay + task.time_until_unhealthy + _LONG_WAIT
+    check = health_check(task.record.settings.container)
+    probing = 0 if check is None else HealthProbes(check).max_detection_time(hangs=True)
+    expected = task.record.settings.restart_delay + probing + _LONG_WAIT
     is_late = (service.age_of(task) or 0) > expected
     if state.activity is Activity.RESTARTING and not is_late:
         delay = format_range([task.record.settings.restart_delay])

@@ -223,6 +223,13 @@ def test_a_task_has_stalled_after_its_restart_delay_and_ten_minutes(age: int, co
     assert problem(template(), [task("preparing", created=NOW - age)]).code == code
 
 
+@pytest.mark.parametrize(("age", "code"), [(1800, "starting"), (1900, "stalled")])
+def test_a_task_has_not_stalled_while_its_probes_may_be_timing_out(age: int, code: str) -> None:
+    spec = template(container={"Healthcheck": {"Test": ["CMD", "probe"], "Retries": 20}})
+
+    assert problem(spec, [task("starting", created=NOW - age)]).code == code
+
+
 @pytest.mark.parametrize(("age", "text"), [(119, "119 seconds"), (120, "2 minutes"), (7200, "2 hours")])
 def test_the_age_of_a_waiting_task_has_the_largest_unit_that_fits_twice(age: int, text: str) -> None:
     assert f"is {text} old" in problem(on(SSD), [waiting(created=NOW - age)]).details[-1]
