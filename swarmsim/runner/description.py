@@ -19,6 +19,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.gossip.config import GossipConfig
 from swarmsim.trace.application import PathStep
 from swarmsim.trace.disturbs import Effect
+from swarmsim.trace.routes import MAX_GOSSIPED_PORTS
 from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
 from swarmsim.world.sim.links import Normal
 
@@ -133,6 +134,8 @@ def observes_gossip(scenario: Scenario) -> bool:
 def may_lose_routes(scenario: Scenario) -> bool:
     """Return True if gossip must be simulated to measure the time in which services are unreachable."""
     if scenario.cluster.network.loss or scenario.link_overrides or not scenario.cluster.swarm.ready:
+        return True
+    if any(len(spec.ports) > MAX_GOSSIPED_PORTS for spec in _all_specs(scenario)):
         return True
     for entry in scenario.timeline:
         # A host that loses power for good has no tasks left to reach.

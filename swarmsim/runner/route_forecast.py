@@ -12,9 +12,9 @@ from typing import Any
 from swarmsim.analysis.history.routes import ClientRoutes
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import RouteExpected
+from swarmsim.trace.events import RouteExpected, ServiceChanged
 from swarmsim.trace.recorder import Recorded
-from swarmsim.trace.routes import ROUTE_EVENTS
+from swarmsim.trace.routes import MAX_GOSSIPED_PORTS, ROUTE_EVENTS
 from swarmsim.world.cluster import Cluster
 from swarmsim.world.sim.network import Packet
 
@@ -26,7 +26,8 @@ def forecast_routes(cluster: Cluster) -> None:
     """Record a `RouteExpected` for each node with containers to which gossip will restore the route."""
     trace, now = cluster.trace, cluster.env.now
     clients = ClientRoutes()
-    if not any(trace.of(*ROUTE_EVENTS)):
+    has_many_ports = any(len(write.event.ports) > MAX_GOSSIPED_PORTS for write in trace.of(ServiceChanged))
+    if not (has_many_ports or any(trace.of(*ROUTE_EVENTS))):
         return  # gossip was skipped, or never changed a route
     for recorded in trace.of(*clients.routes.handlers):
         clients.on_event(recorded)

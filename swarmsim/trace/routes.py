@@ -10,7 +10,8 @@ The containers' `needs` ask this during a run, and the record of each replica as
   them before their tasks run;
 - on ingress, while the requesting node waits for a sync to join that network, as it does for 30 s after a quick reboot;
 - while the requesting node has not heard of the task. This counts only if, since the container's start, lost gossip
-  packets have kept one of the nodes outside the main group (see `partitions`). Otherwise it takes less than a second.
+  packets have kept one of the nodes outside the main group (see `partitions`). Otherwise it takes less than a second,
+  unless the service has so many ports that only syncs carry its endpoints.
 
 The timers of 30 and 60 s count from each engine's start, just before `0s`, so the result also depends on when the fault
 begins. Addresses are tracked for each pair of nodes, and not for each network.
@@ -28,6 +29,8 @@ from .recorder import Recorded, Trace
 
 #: A node that gets its routes later than this after its start was not merely starting, but lacked them.
 MAX_SYNC_TIME = 5_000_000
+#: With more published ports, an endpoint may fit no gossip packet. The exact limit depends on the length of its names.
+MAX_GOSSIPED_PORTS = 90
 
 INGRESS_EVENTS = (events.IngressAwaited, events.IngressJoined)
 #: The events with which gossip changes the routes that a node has.
@@ -48,6 +51,7 @@ class Obstacle(Enum):
     NOT_SYNCED = "after a restart or a join, {client} and {node} had not yet exchanged their routes by gossip"
     NOT_JOINED = "{client} had no routes while it waited for a sync to join the ingress network"
     NOT_ANNOUNCED = "gossip packets were lost, so {client} did not know of the task on {node} until a later sync"
+    MANY_PORTS = "{client} had not heard of the task on {node}; with over about 100 ports, only a sync carries that"
 
     @property
     def awaits_gossip(self) -> bool:
@@ -90,6 +94,7 @@ class Routes:
         self._learned: dict[tuple[str, str], int] = {}  # (node, peer) -> the seq with which it last got the addresses
         self._dropped: dict[tuple[str, str], int] = {}  # (node, peer) -> the seq with which it lost them for now
         self._tables: dict[str, set[tuple[str, str]]] = {}  # node -> the (network, task) pairs in its load balancer
+        self._many_ports: dict[str, int] = {}  # service -> the seq with which it got too many ports for gossip
         self._has_gossip = False  # a run that skips gossip has only each node's own tasks in its table
         self._lossy: dict[str, FaultyLinks] = {}  # the nodes whose gossip packets are being lost
         self._was_lossy: dict[str, tuple[int, FaultyLinks]] = {}  # the seq with which that ended, and the fault
@@ -97,6 +102,7 @@ class Routes:
         self.handlers: dict[type, Callable[[Recorded], None]] = {
             **dict.fromkeys(Partitions.EVENTS, self._on_network_changed),
             events.ObjectChanged: self._on_object_changed,
+            events.ServiceChanged: self._on_service_changed,
             events.ContainerStarted: self._on_container_started,
             events.ContainerExited: self._on_container_exited,
             events.HostCrashed: self._on_host_crashed,
@@ -115,7 +121,9 @@ class Routes:
     @property
     def may_be_missing(self) -> bool:
         """False if every node certainly has a route to every task."""
-        return bool(self.partitions.now.faults or self._dropped or self._restarted or self._was_lossy)
+        return bool(
+            self.partitions.now.faults or self._dropped or self._restarted or self._was_lossy or self._many_ports
+        )
 
     def port(self, network: str) -> str:
         """Return the port or protocol that carries the traffic of a network."""
@@ -140,8 +148,7 @@ class Routes:
         if is_synced and not dropped:
             if network and network == self.ingress and self._joining.get(client, 0) > self._restarted.get(client, 0):
                 return NoRoute(client, node, Obstacle.NOT_JOINED, self._joining[client])
-            fault = self._lost_announcement(client, task, network)
-            return None if fault is None else NoRoute(client, node, Obstacle.NOT_ANNOUNCED, fault.seq)
+            return self._lost_announcement(client, task, network)
         if block := self.partitions.now.block_between(client, node, GOSSIP):
             return NoRoute(client, node, Obstacle.GOSSIP_BLOCKED, block.seq)
         if is_synced:
@@ -179,17 +186,19 @@ class Routes:
         (seq, lossy), node = self._came_up[task], self._containers[task].event.node
         return client != node and (client in lossy or node in lossy) and self._learned.get((client, node), 0) < seq
 
-    def _lost_announcement(self, client: str, task: str, network: str) -> FaultyLinks | None:
-        """Return the fault because of which the client's load balancer lacks a task that its own node announces."""
+    def _lost_announcement(self, client: str, task: str, network: str) -> NoRoute | None:
+        """Return the reason why the client's load balancer lacks a task that its own node announces."""
         started, row = self._containers[task], (network, task)
         node = started.event.node
         if not self._has_gossip or row in self._tables.get(client, ()) or row not in self._tables.get(node, ()):
             return None
         for name in (node, client):
             if name in self._lossy:
-                return self._lossy[name]
+                return NoRoute(client, node, Obstacle.NOT_ANNOUNCED, self._lossy[name].seq)
             if name in self._was_lossy and self._was_lossy[name][0] > started.seq:
-                return self._was_lossy[name][1]
+                return NoRoute(client, node, Obstacle.NOT_ANNOUNCED, self._was_lossy[name][1].seq)
+        if started.event.service in self._many_ports:
+            return NoRoute(client, node, Obstacle.MANY_PORTS, self._many_ports[started.event.service])
         return None
 
     def _on_network_changed(self, recorded: Recorded) -> None:
@@ -212,6 +221,10 @@ class Routes:
             self._encrypted.add(e.id)
         if e.kind == "network" and e.name == "ingress":
             self.ingress = e.id
+
+    def _on_service_changed(self, recorded: Recorded) -> None:
+        if len(recorded.event.ports) > MAX_GOSSIPED_PORTS:
+            self._many_ports[recorded.event.service] = recorded.seq
 
     def _on_container_started(self, recorded: Recorded) -> None:
         self._containers[recorded.event.task] = recorded

@@ -97,3 +97,16 @@ def test_few_of_the_skipped_heartbeats_are_drawn_however_short_their_period(monk
     cluster = {"managers": 1, "workers": 1, "swarm": {"dispatcher_heartbeat": "1ms"}}
 
     assert swarmsim.run(scenario({}, {"at": "50m", "crash": "w1"}, cluster=cluster)).exit_code == 0
+
+
+@pytest.mark.parametrize("gossip", [True, False])
+@pytest.mark.parametrize(("ports", "state"), [("1000-1050:1000-1050", "PASS"), ("1000-1150:1000-1150", "FAIL")])
+def test_a_task_whose_row_fits_no_packet_is_unreachable_until_a_sync(ports: str, state: str, gossip: bool) -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 3},
+        services={"turn": {"image": "turn:1", "ports": [ports], "x-sim": {"starts_on": "w1"}}},
+        timeline=[{"at": "120s", "kill": "turn.1"}],
+        expect=[{"service": "turn", "reachable_within": "12s", "after": "kill"}],
+    )
+
+    assert swarmsim.run(scenario, gossip=gossip).state == state
