@@ -182,7 +182,7 @@ def _hide_in_request(entry: Keys, hide: Callable[[str, Any], str]) -> None:
         entry |= {"secret_size": 8, "secret_number": crc32(content.encode())}
     with suppress(ValueError):  # Docker refuses a body that is no JSON
         body = json.loads(entry["body"]) if isinstance(entry["body"], str) else entry["body"]
-        entry["body"] = _without_secrets("body", body, hide)
+        entry["body"] = _without_secrets("body", body, hide, is_request=True)
 
 
 def _placeholders() -> Callable[[str, Any], str]:
@@ -197,8 +197,10 @@ def _placeholders() -> Callable[[str, Any], str]:
     return hide
 
 
-def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> Any:
-    """Return the value of one key of a service or of another object."""
+def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str], is_request: bool = False) -> Any:
+    """Return the value of one key of a service or of another object. Docker ignores the case of a request's keys."""
+    if is_request and str(key).capitalize() in (*_API_KEYS, "Data"):
+        key = key.capitalize()
     key = _API_KEYS.get(key, key)
     if key == "Data" and value:  # of a secret or config
         return b64encode(hide(key, value).encode()).decode()
@@ -208,9 +210,9 @@ def _without_secrets(key: str, value: Any, hide: Callable[[str, Any], str]) -> A
         return _hidden_pairs(key, value, hide)
     if isinstance(value, Mapping) and key != "x-sim":
         inner = {name: item for name, item in value.items() if not str(name).startswith("x-")}
-        return {name: _without_secrets(name, item, hide) for name, item in inner.items()}
+        return {name: _without_secrets(name, item, hide, is_request) for name, item in inner.items()}
     if isinstance(value, list):
-        return [_without_secrets(key, item, hide) for item in value]
+        return [_without_secrets(key, item, hide, is_request) for item in value]
     if str(key).startswith("x-") and key != "x-sim":
         return hide(key, value)
     return _USER_IN_URL.sub(placeholder_for("user"), value) if isinstance(value, str) else value

@@ -158,3 +158,10 @@ def test_the_body_of_a_request_is_hidden_like_a_service(body: Any, expected: Key
 def test_a_variable_stays_only_if_it_decides_the_run(keys: Keys, stays: bool) -> None:
     data = carrying(stack(**keys), env={"V": "37"})
     assert (without_secrets(data)["env"]["V"] == "37") is stays
+
+
+@pytest.mark.parametrize("key", ["Env", "env", "ENV", "args", "data"])
+def test_a_request_is_hidden_in_any_case_of_its_keys(key: str) -> None:
+    entry = {"api": "POST /services/create", "body": {"spec": {key: ["KEY=hunter2"]}}}
+
+    assert "hunter2" not in json.dumps(without_secrets({"timeline": [entry]}))
