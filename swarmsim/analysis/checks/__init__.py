@@ -191,7 +191,10 @@ def _excuse_pauses(
     must_fail = {e.expected for e in expectations if e.subject == "violates"}
     for check in (check for check in checks.values() if check.name not in must_fail):
         if isinstance(check, Convergence):
-            check.watch.expected_pauses = services
+            bound = ConvergenceBound(check.bound.limits)
+            dispatch_events(history.trace, [bound])
+            broken = {release.service for release in broken_releases(history, bound.last_disturbance)}
+            check.watch.expected_pauses = {name: name in broken for name in services}
         elif isinstance(check, Applications):
             check.excused_tasks = {task.id for name in services for task in new_tasks(history, name)}
 

@@ -6,7 +6,8 @@ It is also *reachable* unless a route to it is missing (see `routes`).
 
 A container that has exited is not available, with one exception. One that exits by itself with code 0 has *finished* if
 it belongs to a job. It has also finished if its service publishes no port, and it is either not restarted or
-*periodic*, with a restart delay of at least a minute.
+*periodic*, with a restart delay of at least a minute. But in a service that used to keep running, a container that is
+not restarted has finished only if the service has the role of a job.
 
 A finished container counts, whatever happens to its node, until another container of its replica answers or exits, or
 its successor is overdue. That is the case if the successor's container does not run after the restart delay, the
@@ -97,6 +98,7 @@ class ServiceRecord:
         self.without_task: StepFunction[Status | None] = StepFunction(None)
         self.tasks: list[TaskRecord] = []  # since the service was last created
         self.is_removed = False
+        self.used_to_keep_running = False  # so far, it has had a version whose containers do not exit by themselves
         self.has_no_node = False  # it is global, has had tasks, and needs no node
 
 
@@ -418,6 +420,7 @@ class Replicas:
         e: ev.ServiceChanged = recorded.event
         service = self.of(e.service)
         self.versions[e.service, e.template] = e
+        service.used_to_keep_running |= not e.ends_alone
         was_removed, service.is_removed = service.is_removed, e.action == "REMOVE"
         if e.action == "CREATE" and was_removed:
             for task in service.tasks:
@@ -528,11 +531,17 @@ class Replicas:
         self._end_finished(replica)
         self._changed.update(replica.desired)  # its successor may be waiting for it
         spec = self.versions.get((task.service, task.stored.template)) if task.stored else None
-        if e.why == "exited" and not e.code and spec is not None and finishes_with_code_0(spec):
+        if e.why == "exited" and not e.code and spec is not None and self._may_finish(spec):
             replica.finished = task
             if spec.condition == "any":
                 replica.overdue_at = recorded.at + spec.restart_delay + spec.start_time + RESTART_MARGIN
                 heappush(self._timers, (replica.overdue_at, recorded.seq, task.id))
+
+    def _may_finish(self, spec: ev.ServiceChanged) -> bool:
+        is_final = spec.condition != "any" and not spec.mode.endswith("job")
+        if is_final and self.of(spec.service).used_to_keep_running:
+            return finishes_with_code_0(spec) and spec.service in self._history.application.jobs
+        return finishes_with_code_0(spec)
 
     def _on_endpoint_changed(self, recorded: Recorded) -> None:
         task = self.tasks.get(recorded.event.task)

@@ -10,8 +10,7 @@ from collections.abc import Iterator
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.states import UpdateState
 from swarmsim.text import join_and, with_short_digests
-from ..history import History, View
-from ..history.endings import Ending, work_at_end
+from ..history import History
 from ..history.services import ServiceHistory
 
 PAUSED = {UpdateState.PAUSED: "its update is paused", UpdateState.ROLLBACK_PAUSED: "its rollback is paused"}
@@ -36,8 +35,6 @@ def _problems(
     """Yield each problem of a service. `updated` maps a command to the services whose update it completed."""
     if service.serving.now > service.desired.now:
         yield f"more tasks run than desired ({service.serving.now}/{service.desired.now})"
-    if finished := describe_finished(history, service.name):
-        yield f"{finished}, because a container that exits with code 0 is not restarted"
     if len(images) > 1:
         yield f"it runs {join_and(sorted(images))}"
     if service.update.now in PAUSED:
@@ -48,17 +45,6 @@ def _problems(
             yield f"it was rolled back while {mixed}"
         else:
             yield "it was rolled back"
-
-
-def describe_finished(history: History, name: str) -> str:
-    """Say how few containers run at the end, if the others have exited for good and still count as available."""
-    service = history.services.by_name[name]
-    running, desired = service.running.now, service.desired.now
-    if service.is_job or work_at_end(history, name).ending is not Ending.ENDED:
-        return ""
-    if history.replicas.of(name).counts[View.AVAILABLE].now < desired:
-        return ""
-    return f"only {running} of {desired} containers run" if running else "no container runs"
 
 
 def _last_update(history: History, service: ServiceHistory) -> int:

@@ -93,9 +93,7 @@ def test_a_node_is_judged_only_after_the_repetitions_that_hit_it() -> None:
     verdict = verdict_on(freezes("w2", "m3", "w2"), "node: w2, state: down, within: 3s, after: freeze", SERIES)
 
     assert verdict.state == "PASS"
-    assert (
-        verdict.sentence == "met all 2 times; the last time, w2 was DOWN after 2.0 s, counted from 30.0 s (limit 3 s)"
-    )
+    assert verdict.sentence == "met all 2 times; at worst, w2 was DOWN after 2.0 s, counted from 30.0 s (limit 3 s)"
 
 
 def test_a_repetition_that_did_not_fire_leaves_the_verdict_open() -> None:

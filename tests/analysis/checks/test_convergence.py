@@ -337,7 +337,7 @@ PASSES: dict[str, tuple[Story, tuple[str, ...]]] = {
         ("web.1 left empty: restart condition none",),
     ),
     "a service whose containers exit by themselves": (
-        Story().service(ends_alone=True, replicas=3),
+        Story().service(ends_alone=True).task("t1", S.COMPLETE, desired=S.SHUTDOWN),
         ("web is not required to keep running: its containers exit by themselves",),
     ),
     "a job that is done, though its containers exit by themselves": (

@@ -142,7 +142,7 @@ def test_strict_allows_a_service_that_is_not_unexpectedly_down(web: Data, timeli
     assert strict_text(run(web, timeline, *expect)) == ""
 
 
-@pytest.mark.parametrize(("end", "text"), [("3m", "no container runs"), ("101s", "only 1 of 2 containers run")])
+@pytest.mark.parametrize(("end", "text"), [("3m", "2 not restarted"), ("101s", "1 not restarted")])
 def test_the_report_says_if_the_containers_of_a_release_have_exited_for_good(end: str, text: str) -> None:
     deploy = {"replicas": 2, "restart_policy": {"condition": "on-failure"}, "update_config": {"delay": "30s"}}
     release = {"at": "60s", "update": "web", "image": "web:2", "x-sim": {"run": "20s", "exit": 0}}
@@ -274,7 +274,7 @@ def test_strict_fails_if_a_release_leaves_no_container_running() -> None:
     web = {"deploy": {"restart_policy": {"condition": "on-failure"}}}
     release = {"at": "20s", "update": "web", "image": "web:2", "x-sim": {"run": "10s", "exit": 0}}
 
-    assert "web used to keep running" in strict_text(run(web, [release], duration="2m"))
+    assert "web has no replica" in strict_text(run(web, [release], duration="2m"))
     assert strict_text(run(web | {"x-sim": {"run": "2s"}}, [release], duration="2m")) == ""
 
 
@@ -327,9 +327,7 @@ def test_a_run_waits_for_the_last_container_of_a_release_that_finishes_for_good(
     web = {"deploy": {"replicas": 2, "restart_policy": {"condition": "on-failure"}}}
     release = {"at": "10s", "update": "web", "image": "web:2", "x-sim": {"run": "3s"}}
 
-    assert "all containers of its last version have exited" in strict_text(
-        run(web, [release], {"restored_within": "30s"})
-    )
+    assert "web has no replica" in strict_text(run(web, [release], {"restored_within": "30s"}))
 
 
 def test_the_recovery_of_a_job_is_unknown_and_names_the_right_expectation() -> None:

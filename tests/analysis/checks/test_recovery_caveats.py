@@ -8,7 +8,7 @@ import pytest
 
 from swarmsim.analysis.checks.expectations.recoveries import loses_requests
 from swarmsim.trace.events import HostCrashed, HostStarted, NodeLeft, PortBlocked
-from .recovery_story import EXITS_ALONE, RecoveryStory, outage, reachable, restored
+from .recovery_story import EXITS_ALONE, RecoveryStory, reachable, restored
 from .story import S, us
 
 PORT_80 = ("*:80->8080/tcp",)
@@ -192,13 +192,3 @@ def test_a_replica_that_a_later_entry_took_is_not_reported_as_starting() -> None
     story = RecoveryStory().at(5).begins("crash", "w1").loses().at(10).ends("crash").at(12).kill(2).at(15).gains()
 
     assert story.judge(restored(5, after=10, entry="crash")).caveat == ""
-
-
-@pytest.mark.parametrize(("spec", "has_caveat"), [(EXITS_ALONE, True), ({}, False)])
-def test_a_release_whose_containers_finish_is_a_caveat(spec: dict[str, Any], has_caveat: bool) -> None:
-    story = outage(10, replicas=1, condition="on-failure").update(template="t2", **spec).at(12).gains()
-
-    answer = story.at(22).loses(why="exited", code=0).judge(restored(5))
-
-    caveat = "web used to keep running, and by 22.0 s a replica had exited with code 0"
-    assert answer.caveat == (caveat if has_caveat else "")

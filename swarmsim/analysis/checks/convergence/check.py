@@ -37,13 +37,13 @@ class Convergence:
     the Raft members are exactly the managers.
 
     - A slot that the restart policy leaves empty passes, and the report mentions it.
-    - Containers that exit by themselves (`x-sim: run`) need not all run at once. A slot that loses its container for
-      another reason must still be refilled if the restart policy says so.
+    - Containers that exit by themselves (`x-sim: run`) need not all run at once. Each slot must still run once, and
+      be refilled if it loses its container for another reason and the restart policy says so.
     - An update or rollback that is paused at the end fails if its new tasks keep failing, or have used up their
       attempts. Exit code 0 of a service that always ended by itself is no failure.
-    - If the scenario expects `update: paused` or `rollback_paused` for that pause, the outdated tasks and the new
-      tasks' own failures are excused. Nothing else is, such as a lack of nodes. With `violates: convergence`, only the
-      previous rule is turned off.
+    - If the scenario expects `update: paused` or `rollback_paused` for that pause, the outdated tasks are excused,
+      and so are new tasks that keep failing. Nothing else is, such as a lack of nodes or a slow start. With
+      `violates: convergence`, only the previous rule is turned off.
     - A global service is not checked on paused nodes, and a global job need not run on nodes that joined later.
     - A task that fits no node fails, with the scheduler's reason. So does an outdated task whose update is paused, or
       waits for a task that cannot run. SwarmKit has no timeout for that wait.

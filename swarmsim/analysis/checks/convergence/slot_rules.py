@@ -55,8 +55,8 @@ class SlotRules:
             state, problem_kind = self._judge_empty(slot, service)
         return state, problem_kind, self._count_surplus(slot, current)
 
-    def is_due_to_pause(self, slot: TrackedSlot, unplaced: Container[str]) -> bool:
-        """Return whether the update is paused, and the slot has only outdated tasks and new ones that fail."""
+    def is_due_to_pause(self, slot: TrackedSlot, unplaced: Container[str], is_broken: bool) -> bool:
+        """Return whether the update is paused, and the slot has only running tasks and those of a broken release."""
         service = slot.service.event
         if service is None or service.update not in UPDATE_PAUSED or not slot.tasks:
             return False
@@ -64,7 +64,7 @@ class SlotRules:
             if task.task in unplaced or (task.node and not self._is_ready(task.node)):
                 return False
             is_running = task.now is task_state.RUNNING and self._container_of(task) in slot.containers
-            is_failing = slot.follows_failure or task.now > task_state.RUNNING
+            is_failing = is_broken and (slot.follows_failure or task.now > task_state.RUNNING)
             if not is_running and not (is_failing and task.template == service.template):
                 return False
         return True

@@ -118,8 +118,10 @@ class TrackedService:
     def is_exempt(self) -> bool:
         """True if its containers are meant to exit, so that they need not all be running at the same time.
 
-        A slot that has lost its container in another way must still run again, if its restart policy says so.
+        Each slot must still run once, and again if it loses its container in another way and its policy says so.
         """
         if self.event is None or not self.event.ends_alone or self.event.mode.endswith("job"):
+            return False
+        if self.event.mode == "replicated" and len(self.slots) < self.event.replicas:
             return False
         return not any(slot.state == FAILING for slot in self.interrupted)

@@ -51,7 +51,8 @@ class ConvergenceWatch:
         #: The restarts that may count toward `max_attempts`, by slot and spec version. The trace has no `window`.
         self.restarts: Counter[SlotVersion] = Counter()
         self._created: Counter[SlotVersion] = Counter()  # the same for all tasks
-        self.expected_pauses: set[str] = set()  # the services whose paused update is excused; set before any event
+        #: The services whose paused update is excused, and whether each one's release is broken. Set before any event.
+        self.expected_pauses: dict[str, bool] = {}
         self._rules = SlotRules(self.nodes, self._node_ids, self.restarts)
         self._by_node: dict[str, dict[TrackedSlot, None]] = {}  # node -> slots with a task or container on it
         self._dirty: dict[TrackedSlot, None] = {}  # slots that events have affected since they were evaluated
@@ -162,7 +163,8 @@ class ConvergenceWatch:
     def _evaluate_slot(self, slot: TrackedSlot) -> None:
         service = slot.service
         state, problem_kind, extra = self._rules.judge(slot)
-        if service.name in self.expected_pauses and self._rules.is_due_to_pause(slot, self.unplaced):
+        is_broken = self.expected_pauses.get(service.name)
+        if is_broken is not None and self._rules.is_due_to_pause(slot, self.unplaced, is_broken):
             state = EXCUSED if state == FAILING else state
             extra = min(extra, sum(task not in slot.tasks for task, _ in slot.containers))
         service.extra += extra - slot.extra
@@ -246,6 +248,7 @@ class ConvergenceWatch:
         if slot is None:
             slot = service.slots[key] = TrackedSlot(service, key)
             service.counts[UNUSED] += 1
+            service.interrupted[slot] = None  # until its first container runs
         return slot
 
     def _on_task_changed(self, recorded: Recorded) -> None:
@@ -267,6 +270,8 @@ class ConvergenceWatch:
             slot.newest = e
         slot.changed = recorded
 
+        if e.action == "CREATE" and e.now >= task_state.RUNNING:  # it ran before the run began
+            slot.service.interrupted.pop(slot, None)
         if e.now is not e.was:
             self.unplaced.pop(e.task, None)
             if e.now is task_state.RUNNING:

@@ -40,7 +40,7 @@ class Answer(NamedTuple):
     hidden_from: Micros | None = None  # for UNKNOWN: it fails if no entry begins from this time on
     sentence: str = ""  # for PASS: the measure and the limit
     exceeded_at: Micros | None = None  # for the FAIL of a count of events: when it became too high
-    met_at: Micros | None = None  # for a PASS of `within`: when the condition became true, unless it was already
+    met_at: Micros | None = None  # for a PASS of a deadline: when the condition became true, unless it was already
     counted: tuple[Recorded, ...] = ()  # for a count of the trace's events
 
     def with_caveat(self, kind: str, text: str) -> Answer:

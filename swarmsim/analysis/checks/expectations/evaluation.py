@@ -162,11 +162,15 @@ def _combine_batches(e: BoundExpectation, answers: list[Answer]) -> Answer:
             return answer
     if len(answers) == 1:
         return answers[0]
-    # All have passed. Show the first one that has a caveat, or else the last one. Unreachable replicas come first.
+    # All have passed. Show the first one that has a caveat, or else the slowest. Unreachable replicas come first.
+    timed = zip(e.batches, answers, strict=True)
+    times = [(answer.met_at - (part.after or 0), answer) for (_, part), answer in timed if answer.met_at is not None]
+    _, worst = max(reversed(times), key=lambda pair: pair[0], default=(0, answers[-1]))
     with_caveat = (answer for answer in answers if answer.caveat)
-    shown = min(with_caveat, key=lambda answer: answer.caveat_kind != UNREACHABLE, default=answers[-1])
+    shown = min(with_caveat, key=lambda answer: answer.caveat_kind != UNREACHABLE, default=worst)
     undisturbed = all(answer.undisturbed for answer in answers)
-    sentence = f"met all {len(answers)} times; the last time, {answers[-1].sentence or answers[-1].seen}"
+    which = "at worst" if times else "the last time"
+    sentence = f"met all {len(answers)} times; {which}, {worst.sentence or worst.seen}"
     return shown._replace(
         seen=f"each of {len(answers)} times; {shown.seen}", undisturbed=undisturbed, sentence=sentence
     )

@@ -74,7 +74,9 @@ class LevelProperty(Property):
         answers = [self._judge_one(e, q, history, end) for q in quantities]
         answer = _combine_answers(quantities, answers)
         if answer.state is PASS:
-            return answer._replace(sentence=describe_level(e, quantities, [each.met_at for each in answers], history))
+            times = [each.met_at for each in answers]
+            sentence = describe_level(e, quantities, times, history)
+            return answer._replace(sentence=sentence, met_at=max(filter(None, times), default=None))
         if answer.state is UNKNOWN:
             return answer
         if self.holds_now(e, history):

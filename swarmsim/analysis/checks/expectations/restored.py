@@ -104,7 +104,7 @@ def _success(covered: list[RecoveryPeriod], e: BoundExpectation, history: Histor
     else:
         worst = max(covered, key=lambda recovery: recovery.until)
     seen, sentence = restored_texts.describe_success(worst, len(covered), e, history)
-    return Answer(PASS, seen, deadline=deadline_of(worst, e), sentence=sentence)
+    return Answer(PASS, seen, deadline=deadline_of(worst, e), sentence=sentence, met_at=worst.until)
 
 
 def _nothing_to_time(overlapping: list[RecoveryPeriod], e: BoundExpectation, history: History) -> Answer:
