@@ -16,11 +16,12 @@ from swarmsim.scenario.language.selectors import TaskSelector, flatten
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.variables import Variables
 from swarmsim.scenario.workload.entry_points import RequestPaths, addresses_in, rules_in, settings_of, with_unique_names
+from swarmsim.scenario.workload.facts import versions
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.trace.application import Application, PathStep, RequestPath, addresses_of
 from swarmsim.trace.events import ServiceChanged
-from .description import uptime_counts_routes, versions
+from .description import uptime_counts_routes
 
 WrittenSpecs = Mapping[ServiceChanged, tuple[str, ServiceSpec]]
 

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 
+from swarmsim.analysis.history import History
 from swarmsim.analysis.history.long_runs import LONG_RUN
 from swarmsim.api.objects import NodeCsiInfo
 from swarmsim.api.specs import ClusterSpec, ServiceSpec
@@ -19,7 +20,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.gossip.config import GossipConfig
 from swarmsim.trace.application import PathStep
 from swarmsim.trace.disturbs import Effect
-from swarmsim.trace.routes import MAX_GOSSIPED_PORTS
+from swarmsim.trace.routes import MAX_GOSSIPED_PORTS, MAX_WAIT
 from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
 from swarmsim.world.sim.links import Normal
 
@@ -74,6 +75,7 @@ def quorums_for_needs(scenario: Scenario) -> dict[str, PathStep]:
     """Return the cluster of each member, if some service may list a whole cluster in its `needs`."""
     if all(len(spec.task.container.behaviour.needs) < 2 for spec in _all_specs(scenario)):
         return {}
+    from swarmsim.scenario.workload.facts import versions
     from swarmsim.scenario.workload.roles import roles
 
     quorums = {}
@@ -82,13 +84,6 @@ def quorums_for_needs(scenario: Scenario) -> dict[str, PathStep]:
             if len(role.group) > 1:
                 quorums[name] = PathStep(role.group, role.group.members_needed(len(role.group)))
     return quorums
-
-
-def versions(scenario: Scenario) -> Iterator[Scenario]:
-    """Yield the scenario, and a copy with the services of each later deploy."""
-    yield scenario
-    for stack in scenario.deploys.values():
-        yield scenario.copy_with(stack=stack, services={spec.name: spec for spec in stack.services})
 
 
 def _all_specs(scenario: Scenario) -> list[ServiceSpec]:
@@ -133,9 +128,7 @@ def observes_gossip(scenario: Scenario) -> bool:
 
 def may_lose_routes(scenario: Scenario) -> bool:
     """Return True if gossip must be simulated to measure the time in which services are unreachable."""
-    if scenario.cluster.network.loss or scenario.link_overrides or not scenario.cluster.swarm.ready:
-        return True
-    if any(len(spec.ports) > MAX_GOSSIPED_PORTS for spec in _all_specs(scenario)):
+    if _loses_routes_without_faults(scenario):
         return True
     for entry in scenario.timeline:
         # A host that loses power for good has no tasks left to reach.
@@ -143,6 +136,33 @@ def may_lose_routes(scenario: Scenario) -> bool:
         if not is_final and not entry.action.keeps_routes:
             return True
     return False
+
+
+def may_end_without_routes(scenario: Scenario, history: History) -> bool:
+    """Return False if gossip, which the run has skipped, cannot have left a service unreachable at the end.
+
+    It restores the routes in time once all faults are over, and a restarted worker has them before its tasks run.
+    """
+    if not may_lose_routes(scenario):
+        return False
+    if scenario.without or _loses_routes_without_faults(scenario):
+        return True
+    harmless = {entry.label for entry in scenario.timeline if entry.action.keeps_routes or entry.rate}
+    for action in (action for action in history.entries.actions if action.label not in harmless):
+        if action.effect is Effect.CRASHES_ENGINE:
+            if action.ended_at is None or not any(any(history.nodes.by_name[n].member.values) for n in action.nodes):
+                continue
+        elif action.ended_at is None or action.verb == "change_address":
+            return True
+        if scenario.duration is not None and history.end < action.ended_at + MAX_WAIT:
+            return True
+    return False
+
+
+def _loses_routes_without_faults(scenario: Scenario) -> bool:
+    if scenario.cluster.network.loss or scenario.link_overrides or not scenario.cluster.swarm.ready:
+        return True
+    return any(len(spec.ports) > MAX_GOSSIPED_PORTS for spec in _all_specs(scenario))
 
 
 def _has_slow_network(scenario: Scenario, raft_margin: Micros) -> bool:

@@ -27,8 +27,8 @@ from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import RunEnded
 from swarmsim.trace.recorder import Trace
+from swarmsim.trace.routes import MAX_WAIT
 from .pending_work import GRACE_TIME, PendingWork
-from .route_forecast import MAX_WAIT
 
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario

@@ -1,8 +1,8 @@
 """Tracks the events that a run without `duration` waits for, although `rest.py` sees no work under way.
 
 These are programs that have yet to listen, and connections between managers that are backing off. A service whose
-containers keep exiting never comes to rest, so the run waits only for its start, and for a new version's first exit
-(`awaits_exit`).
+containers keep exiting never comes to rest, so the run waits only for its start, and for the first exit of a
+version that is new or that soon crashes (`awaits_exit`).
 """
 
 from __future__ import annotations
@@ -110,10 +110,13 @@ class PendingWork:
             self._wait_until(recorded.at + recorded.event.timeout + spec.start_time)
 
     def _on_container_started(self, recorded: Recorded) -> None:
-        """Wait for the first exit in each slot of a service that used to run forever, but now crashes or finishes."""
+        """Wait for the first exit in each slot of a version that soon crashes, or that no longer runs forever."""
         e: ContainerStarted = recorded.event
         spec = self._bound.services.get(e.service)
-        if spec is None or not spec.ends_alone or e.service not in self._long_running:
+        if spec is None or not spec.ends_alone:
+            return
+        crashes_soon = spec.exit_code and spec.run_time <= MAX_LOOP_GAP and not spec.mode.endswith("job")
+        if not crashes_soon and e.service not in self._long_running:
             return
         container = self._cluster.engines[e.node].containers[e.task].spec.spec.container
         run = container.behaviour.run

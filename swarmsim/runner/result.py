@@ -13,6 +13,7 @@ from swarmsim.analysis.checks.warnings import COMPONENT, FAULT, MEMORY, SCENARIO
 from swarmsim.analysis.report.memory_limits import overcommitted
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import Duration, Micros, is_number, plain_value, read_duration
+from swarmsim.components.invariant import Invariant
 from swarmsim.errors import SwarmsimError, import_pandas
 from swarmsim.scenario.files.stamp import SESSION, Stamp
 from swarmsim.scenario.loader import Scenario
@@ -22,6 +23,7 @@ from swarmsim.trace.recorder import Trace, to_json_value
 from swarmsim.world.cluster import Cluster
 from .by_service import ByService
 from .comparison import compare_with_swarmkit
+from .description import may_end_without_routes
 from .gc_tuning import infrequent_gc
 from .invariant_setup import limits_of
 from .missed import find_missed, has_removed_a_route
@@ -35,7 +37,6 @@ if TYPE_CHECKING:
 
     from swarmsim.analysis.checks.cause import Cause
     from swarmsim.analysis.checks.convergence.limits import TimeLimits
-    from swarmsim.analysis.checks.harm import Harm
     from swarmsim.analysis.checks.outcome import Judgement, Outcome
     from swarmsim.analysis.checks.verdict import Verdict
     from swarmsim.analysis.checks.violation import Violation
@@ -74,7 +75,7 @@ class Result:
     took: float = 0.0  # seconds of real time
     observer: InvariantObserver | None = None  # set with `checks: invariants`, or if the user added invariants
     runner: Callable[..., Result] | None = None  # every repetition of the run calls it, with a changed scenario
-    strict: bool = False  # if set, the run also fails for the reasons of the check *strict*
+    strict: bool = False  # if set, a PASS with a caveat fails
     unused_in_run: tuple[Unused, ...] = ()  # computed when the run ended, because a live simulation continues
     command: tuple[str, ...] = ()  # the user's command that acted on the swarm
     command_verdict: Verdict | None = None
@@ -110,19 +111,8 @@ class Result:
 
         `kind` is `fault`, `target`, `when`, `x-sim`, `name`, `command`, `set`, `expectation`, `component`,
         `method`, `file`, `repeated`, `no-wait`, `unit`, `memory`, `program`, or `scenario` for a warning about
-        the file itself. For harm that the file does not ask about, it is `replicas`, `data` or `requests`, and
-        `subject` is the service. JSON reports have all these under the key `unused`.
+        the file itself. JSON reports have them under the key `unused`.
         """
-        return (*self.input_warnings, *(harm.warning for harm in self.harms))
-
-    @cached_property
-    def harms(self) -> tuple[Harm, ...]:
-        from swarmsim.analysis.checks.harm import find_harm
-
-        return tuple(find_harm(self))
-
-    @cached_property
-    def input_warnings(self) -> tuple[Unused, ...]:
         missed = find_missed(self.scenario, self.history, self.standard_verdicts)
         harmless = set(self.scenario.harmless_remarks)
         warnings = [Unused(SCENARIO, text, "") for text in self.scenario.warnings if text not in harmless]
@@ -153,6 +143,23 @@ class Result:
         history.without_entries_from = partial(self._without_entries_from, {})
         return history
 
+    @cached_property
+    def history_with_routes(self) -> History:
+        """The history that says which routes are missing at the end. That can take a repetition of the run."""
+        scenario, history = self.scenario, self.history
+        if self.runner is None or self.why_ended == ENDED_BY_CALLBACK:
+            return history
+        if not self.cluster.spec.gossip:
+            must_repeat = may_end_without_routes(scenario, history)
+        else:  # the routes of a run with invariants are not forecast
+            is_forecast = self.observer is None or scenario.duration is not None
+            must_repeat = not is_forecast and any(seen.ends_down for seen in history.unreachable.values())
+        if not must_repeat:
+            return history
+        components = tuple(kind for kind in scenario.components if not issubclass(kind, Invariant))
+        plain = scenario.copy_with(by_invariants=False, compares=False, components=components)
+        return self.runner(plain, self.seed, gossip=True).history
+
     def _without_entries_from(self, known: dict[Micros, History], at: Micros) -> History | None:
         if at not in known and self.runner is not None and len(known) < MAX_REPETITIONS:
             alone = self.run_variant(self.scenario.copy_with(no_entries_from=at), self.seed)
@@ -174,20 +181,14 @@ class Result:
         """A verdict for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
         if self.is_in_doubt:  # the doubt comes last, because some rules excuse an UNKNOWN but not a FAIL
             return list(map(self._with_doubt, replace(self, is_in_doubt=False).verdicts))
-        scenario = self.scenario
         if self.why_skipped:
             from swarmsim.analysis.judging.verdicts import pinned_verdicts
 
             return pinned_verdicts(self)
-        verdicts = self.standard_verdicts
-        # Otherwise nothing would change, so save the time of importing the invariants.
-        if scenario.by_invariants or scenario.components or self.has_crash_point or self.is_strict or self.excused:
-            from swarmsim.analysis.judging.verdicts import final_verdicts
+        from swarmsim.analysis.judging.verdicts import final_verdicts
 
-            verdicts = final_verdicts(self, self.is_strict)
-        if self.further_judge is not None and all(verdict.passed for verdict in verdicts):
-            verdicts = [*verdicts, *self.further_judge(self)]
-        return verdicts
+        with infrequent_gc():
+            return final_verdicts(self)
 
     @cached_property
     def why_skipped(self) -> str:

@@ -14,12 +14,9 @@ from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import RouteExpected, ServiceChanged
 from swarmsim.trace.recorder import Recorded
-from swarmsim.trace.routes import MAX_GOSSIPED_PORTS, ROUTE_EVENTS
+from swarmsim.trace.routes import MAX_GOSSIPED_PORTS, MAX_WAIT, ROUTE_EVENTS
 from swarmsim.world.cluster import Cluster
 from swarmsim.world.sim.network import Packet
-
-#: A route that is not back after this time counts as lost. It allows for a rejoin and eight rounds of syncs.
-MAX_WAIT: Micros = 300_000_000
 
 
 def forecast_routes(cluster: Cluster) -> None:

@@ -32,12 +32,12 @@ from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.language.properties import Need
 from swarmsim.trace.events import ALL_DECIDED, NodeChanged, ServiceChanged, SteadyReached
 from swarmsim.trace.recorder import Recorded
+from swarmsim.trace.routes import MAX_WAIT
 from swarmsim.world.sim.clock import call_later
 from .overtime import Overtime
 from .pending_work import PendingWork
 from .progress import LATE_PRIORITY
 from .rest import RestWatch
-from .route_forecast import MAX_WAIT
 from .timeline import TimelineRunner
 
 if TYPE_CHECKING:

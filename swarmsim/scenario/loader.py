@@ -116,6 +116,7 @@ class Scenario:
     origin: Origin  # how it was loaded, for the command that repeats a run
     line: LineLookup  # returns the line of a key path, or 0 if the key is not from the file
     assumed: tuple[str, ...] = ()  # for a stack file: the assumptions about the cluster, as command-line options
+    is_stack_file: bool = False  # it was made from a stack file and options, so the user has no `expect` to edit
     assumed_roles: tuple[str, ...] = ()  # for a stack file: `manager` and `worker`, unless the user gave their number
     shape_reason: str = ""  # for a stack file with `--mtbf`: why it got one node or several, as in `ShapeGuess.reason`
     is_name_assumed: bool = False  # for a stack file: the stack is named after the file, because the user gave no name
@@ -423,7 +424,7 @@ class Scenario:
         scenario = Scenario.from_parsed(keys, self.file, lines_except(self.line, changed), stack=stack)
         return scenario.copy_with(
             **self._attributes("question", "expectation", "source", "assumed", "stamp", "recorded_end"),
-            **self._attributes("assumed_roles", "is_name_assumed", "unread_files"),
+            **self._attributes("is_stack_file", "assumed_roles", "is_name_assumed", "unread_files"),
             shape_reason=self.shape_reason if self.shape_reason and scenario.nodes == self.nodes else "",
             restored=tuple(rule for rule in self.restored if rule not in scenario.without),
             origin=self.origin._replace(is_changed=self.origin.is_changed or keys != self.data),

@@ -86,6 +86,7 @@ def load_stack_file(
     warnings += long_name_warnings(scenario.stack) if is_name_assumed else []
     sizes_by_role = {"manager": managers, "worker": workers}
     return scenario.copy_with(
+        is_stack_file=True,
         assumed=assumed,
         assumed_roles=tuple(role for role, size in sizes_by_role.items() if cluster is None and size is None),
         is_name_assumed=is_name_assumed,

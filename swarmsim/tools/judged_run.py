@@ -71,4 +71,4 @@ def _depends_on_skipped_gossip(result: Result) -> bool:
     """A strict run fails if a fault missed. Only gossip can show that for a fault that affected nothing else."""
     if not result.is_strict or result.cluster.spec.gossip or not may_lose_routes(result.scenario):
         return False
-    return result.assumes_hit or any(warning.kind in (FAULT, TARGET) for warning in result.input_warnings)
+    return result.assumes_hit or any(warning.kind in (FAULT, TARGET) for warning in result.unused)

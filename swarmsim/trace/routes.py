@@ -29,6 +29,8 @@ from .recorder import Recorded, Trace
 
 #: A node that gets its routes later than this after its start was not merely starting, but lacked them.
 MAX_SYNC_TIME = 5_000_000
+#: A route that is not back after this time counts as lost. It allows for a rejoin and eight rounds of syncs.
+MAX_WAIT = 300_000_000
 #: With more published ports, an endpoint may fit no gossip packet. The exact limit depends on the length of its names.
 MAX_GOSSIPED_PORTS = 90
 

@@ -34,7 +34,7 @@ def strictly(result: swarmsim.Result) -> str:
     [(RESTORED, [MISS]), (RESTORED, [MISS, KILL]), ({"service": "db", "serving": 1, "from": "steady"}, [MISS])],
     ids=["the only fault", "one of two faults", "a condition throughout"],
 )
-def test_a_fault_that_hits_no_replica_of_the_service_fails_if_strict(expect: Data, timeline: list[Data]) -> None:
+def test_a_fault_that_hits_no_replica_of_the_service_is_caveat(expect: Data, timeline: list[Data]) -> None:
     result = run(expect, *timeline)
 
     (warning,) = result.unused
@@ -65,7 +65,7 @@ def test_a_fault_of_a_manager_or_of_a_needed_service_does_not_miss() -> None:
 
 
 @pytest.mark.parametrize("expect", [RESTORED, {"service": "db", "running": 1, "within": "5s", "after": "10s"}])
-def test_an_expectation_that_was_never_tested_fails_if_strict(expect: Data) -> None:
+def test_an_expectation_that_was_never_tested_is_caveat(expect: Data) -> None:
     result = run(expect)
 
     assert "nothing_happens: true" in result.unused[0].text
@@ -176,7 +176,7 @@ FROM_STEADY = {"service": "web", "serving": "1..", "from": "steady"}
 
 
 @pytest.mark.parametrize("entry", [{"crash": "w1", "for": "1m"}, {"update": "web", "image": "web:2"}])
-def test_an_entry_before_the_steady_at_which_a_period_begins_fails_if_strict(entry: Data) -> None:
+def test_an_entry_before_the_steady_at_which_a_period_begins_is_caveat(entry: Data) -> None:
     expect = FROM_STEADY | {"nothing_happens": True}
 
     result = run(expect, {"at": "10s", **entry}, services=SLOW_WEB)

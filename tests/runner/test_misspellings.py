@@ -75,7 +75,7 @@ def is_silent(before: swarmsim.Result, typo: Typo) -> bool:
         after = swarmsim.run(scenario, gossip=False)
     except SwarmsimError:
         return False
-    has_warning = len(after.input_warnings) > len(before.input_warnings)
+    has_warning = len(after.unused) > len(before.unused)
     has_warning = has_warning or len(scenario.warnings) > len(before.scenario.warnings)
     return after.passed and not has_warning and behaviour(after) != behaviour(before)
 

@@ -33,7 +33,7 @@ def keys(*timeline: Keys, web: Keys | None = None) -> Keys:
 
 def unused(*timeline: Keys, web: Keys | None = None, **options: Any) -> list[str]:
     result = swarmsim.run(swarmsim.Scenario(**keys(*timeline, web=web)), **options)
-    return [item.subject for item in result.input_warnings]
+    return [item.subject for item in result.unused]
 
 
 def fault(**settings: Any) -> Keys:

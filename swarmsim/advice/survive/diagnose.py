@@ -52,7 +52,7 @@ from swarmsim.scenario.workload.flaws import (
 )
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
-from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, minds_two_writers
+from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, needs_single_writer
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
 from swarmsim.text import Predicate, format_length, join_and
 from swarmsim.trace.events import ContainerExited, ContainerFailing
@@ -442,11 +442,11 @@ class _Diagnosis:
     def two_writers(self) -> Iterator[ServiceProblem]:
         for overlap in two_writers(self.history, self.scenario.services):
             name = overlap.service
-            if name not in self.scenario.services or not minds_two_writers(self.roles[name]):
+            if name not in self.scenario.services:
                 continue
             facts = ServiceFacts(self.scenario, name)
-            if facts.data_mounts and overlap.source in set(facts.local_data) - set(facts.data_sources):
-                continue  # such as a folder of logs, beside the data
+            if not needs_single_writer(facts, overlap.source):
+                continue
             are_replicas = len(set(overlap.names)) > 1
             if are_replicas and self._is_from_the_start(overlap):
                 yield self._constant_writers(overlap)

@@ -13,7 +13,7 @@ An *expectation* is an item of a scenario's `expect`. Take `{service: web, runni
    `restored_within`; and `counters` for numbers of events. The first two ask `related` which entries explain a change.
 5. `evaluate` makes the answer a `Verdict`, by adding the expectation's text and line, and a `Violation` if it failed.
 6. `runner.result.Result.verdicts` lists the verdicts, and `analysis/report/failures.py` prints them. In between,
-   `analysis/judging` adds or removes some if the run has invariants, components, `--strict` or a failed user's command.
+   `analysis/judging` adds those on harm, invariants and `--strict`, and removes those that a failed command excuses.
 
 A *check* is a built-in property that runs must have. It is a listener whose `handlers` map event classes to methods, so
 one pass over the trace serves all checks. Then `verdict(end)` returns its `Verdict`.
@@ -26,8 +26,8 @@ one pass over the trace serves all checks. Then `verdict(end)` returns its `Verd
     explanations, heading         a verdict that did not pass in whole sentences, and the text above the figure
     rows, story                   each verdict as a row on a time axis, and the panels that the figure needs
     verdict, violation, outcome   the results, as plain data
-    consent                       the bad last state of a service that an expectation accepts
-    warnings, harm                input that had no effect, and harm that the file does not ask about
+    harms, consent                the kinds of lasting harm, and the expectations that accept them
+    warnings                      input that had no effect
     conclusion, impact            the answer of a run, and what happened to its services
     reservations                  what the last line of a PASS must mention as well
 
@@ -45,7 +45,6 @@ from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import CHECK_NAMES
 from swarmsim.trace.recorder import Recorded, Trace
 from ..history import History
-from ..history.step_function import Period
 from .applications import Applications, FailingContainers
 from .convergence.bound import ConvergenceBound
 from .convergence.check import Convergence
@@ -53,8 +52,6 @@ from .convergence.limits import SWARMKIT_LIMITS, TimeLimits
 from .convergence.releases import broken_releases, expected_pauses, new_tasks
 from .convergence.watch import ConvergenceWatch
 from .expectations.binding import ScenarioBinding, ScenarioLike
-from .expectations.cause_texts import describe_stalled_leader
-from .expectations.caveats import NO_COMMIT
 from .expectations.evaluation import evaluate, holds_now
 from .safety.nothing_in_clear import NothingInClear
 from .safety.raft_safety import RaftSafety
@@ -159,9 +156,6 @@ def _verdicts(
     if convergence.own_bound is not None:
         convergence.time_each_service(history)
     check_verdicts = {name: check.verdict(end) for name, check in checks.items()}
-    is_waived = convergence.expectation is not None and convergence.expectation.waived
-    if convergence.bound.affects_manager and not is_waived:
-        check_verdicts[Convergence.name] = _with_leader_caveat(check_verdicts[Convergence.name], history, end)
 
     verdicts = []
     expected_to_fail = set()
@@ -211,16 +205,6 @@ def _make_checks(
     }
     reused = {type(check): check for check in finished}
     return {kind.name: reused[kind] if kind in reused else kind(*arguments.get(kind, ())) for kind in CHECKS}
-
-
-def _with_leader_caveat(convergence: Verdict, history: History, end: int) -> Verdict:
-    """Add a caveat if the swarm counts as converged, but its leader cannot commit when the run ends."""
-    if convergence.state is not PASS or convergence.violations:
-        return convergence
-    caveat = describe_stalled_leader(history, Period(end, end + 1))
-    if not caveat:
-        return convergence
-    return replace(convergence, seen=f"{convergence.seen}, but {caveat}", caveat=caveat, caveat_kind=NO_COMMIT)
 
 
 def _judge_violates(e: BoundExpectation, verdict: Verdict) -> Verdict:

@@ -16,10 +16,11 @@ from typing import NamedTuple
 from swarmsim.blocks import one_line
 from swarmsim.text import last_line, strip_error, with_short_digests
 from ..history.long_runs import is_long
+from .harms import HarmKind
 from .impact import Impact, Kind, describe_impact
 from .result import RunResult
 from .uptime_summary import describe_lowest
-from .verdict import PASS, UNKNOWN, Verdict
+from .verdict import HARM, PASS, UNKNOWN, Verdict
 
 MAX_LINE, MIN_ANSWER = 199, 80
 #: The impact that the sentence of an expectation states, if that expectation is about the whole run.
@@ -29,6 +30,11 @@ _STATED_BY = {
     "completed": Kind.MISSING,
     "lost": Kind.REQUESTS,
     "restored_within": Kind.FEWER,
+}
+#: The same for the first violation of the check *harm*.
+_STATED_HARM = {
+    HarmKind.NO_DATA: Kind.DATA,
+    **dict.fromkeys((HarmKind.REPLICAS, HarmKind.CRASH_LOOP, HarmKind.COMPLETIONS), Kind.MISSING),
 }
 _ALL_PASSED = {0: "the built-in checks passed", 2: "both expectations were met"}
 
@@ -74,6 +80,9 @@ def conclude(result: RunResult) -> Conclusion:
         if verdict is not None and e.text == verdict.name and verdict.state is not UNKNOWN
         if e.property in _STATED_BY and not (e.after or e.from_ or e.until or e.nodes or e.per)
     ]
+    if verdict is not None and verdict.name == HARM and verdict.violations:
+        first, more = verdict.violations[0], more + len(verdict.details)
+        stated += [(kind, first.service) for harm, kind in _STATED_HARM.items() if harm.value == first.kind]
     uptime = describe_lowest(history) if is_long(history) else ""
     return Conclusion(with_short_digests(strip_error(answer)), more, tuple(describe_impact(history, stated)), uptime)
 

@@ -1,17 +1,19 @@
-"""Decides which bad last state of a service an expectation accepts. Checks, warnings and advice all ask here.
+"""Decides which bad last state of a service an expectation accepts. Checks and advice all ask here.
 
 An expectation accepts nothing, unless it is about the whole service and names the state in which that service ends.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from enum import Enum, auto
 
 from swarmsim.api.states import UPDATE_PAUSED
 from ..history import History
 from ..history.endings import work_at_end
 from ..history.services import ServiceHistory
+from ..history.step_function import FOREVER
+from .harms import Harm, HarmKind
 from .verdict import BoundExpectation
 
 
@@ -32,16 +34,45 @@ def accepted_state(e: BoundExpectation, history: History) -> LastState | None:
         return None
     if e.property == "update":
         return LastState.PAUSED if _is_about_last_pause(e, service) else None
-    if e.until is not None or not e.must_last or e.is_moment:
+    if not _lasts_to_the_end(e):
         return None
     if e.property == "pending" and e.expected[0] > 0:
         return LastState.PENDING
     if e.property in (("completed",) if service.is_job else ("running", "serving")):
-        work, (low, high) = work_at_end(history, service.name), e.expected
-        # An upper limit alone, such as `..2`, says nothing about too few.
-        if work.is_short and low <= work.done and (low > 0 or high in (0, None)):
+        work = work_at_end(history, service.name)
+        if work.is_short and _allows(e, work.done):
             return LastState.SHORT
     return None
+
+
+def accepts_harm(expectations: Sequence[BoundExpectation], harm: Harm, history: History) -> bool:
+    """Return whether an expectation limits this harm, so that its own verdict decides."""
+    own = [e for e in expectations if e.names == (harm.service,) and not (e.missing or e.nodes is not None or e.per)]
+    if harm.kind is HarmKind.NO_DATA:
+        return any(e.property == "starts_without_data" and e.from_ <= harm.at < (e.until or FOREVER) for e in own)
+    if harm.kind.is_about_data:
+        return False
+    if any(e.waived and (e.waived_for is None or harm.service in (*e.waived_for, "")) for e in expectations):
+        return True
+    if harm.kind is HarmKind.UNREACHABLE:
+        properties: tuple[str, ...] = ("serving",)
+        if any(e.property == "lost" and e.until is None and e.expected[1] is None for e in own):
+            return True
+    elif harm.service in services_accepted(history, own, LastState.PAUSED):
+        return True
+    else:
+        properties = ("completed",) if harm.kind is HarmKind.COMPLETIONS else ("running", "serving")
+    return any(e.property in properties and _lasts_to_the_end(e) and _allows(e, harm.lowest) for e in own)
+
+
+def _lasts_to_the_end(e: BoundExpectation) -> bool:
+    return e.until is None and e.must_last and not e.is_moment
+
+
+def _allows(e: BoundExpectation, count: int) -> bool:
+    """An upper limit alone, such as `..2`, says nothing about too few."""
+    low, high = e.expected
+    return bool(low <= count and (low > 0 or high in (0, None)))
 
 
 def _is_about_last_pause(e: BoundExpectation, service: ServiceHistory) -> bool:

@@ -51,8 +51,8 @@ _OF_OTHERS = {
 }
 
 
-def harmful_impacts(history: History) -> Iterator[Impact]:
-    """Yield the missing replicas, starts without data and lost requests, about which `harm` warns."""
+def _losses(history: History) -> Iterator[Impact]:
+    """Yield the missing replicas, starts without data and lost requests."""
     for name, service in history.services.by_name.items():
         if (work := work_at_end(history, name)).is_short:
             needed = count_of(work.needed, "completion" if service.is_job else "replica")
@@ -102,7 +102,7 @@ def describe_impact(history: History, stated: Container[tuple[Kind, str]] = ()) 
 
     `stated` has the kinds that are left out, each with its service.
     """
-    every = (*harmful_impacts(history), *_outages(history))
+    every = (*_losses(history), *_outages(history))
     impacts = [impact for impact in every if (impact.kind, impact.service) not in stated]
     impacts.sort(key=lambda impact: (impact.kind, -impact.size))
     described = []

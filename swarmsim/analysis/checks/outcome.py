@@ -30,7 +30,7 @@ class Outcome(StrEnum):
         return _LABELS[self]
 
     @property
-    def fails_if_strict(self) -> bool:
+    def is_caveat(self) -> bool:
         return self in (Outcome.LIMITATION, Outcome.NOT_JUDGED)
 
 

@@ -6,15 +6,8 @@ from swarmsim.api.states import UPDATE_PAUSED, UpdateState
 from swarmsim.text import count_of, join_and
 from .outcome import Outcome
 from .result import RunResult
-from .warnings import COMPLETIONS, DATA, REPLICAS, REQUESTS
 
 CAVEAT, ROLLBACK, PAUSE, WARNING = "a caveat", "a rolled-back update", "a paused update", "a warning"
-HARM_NAMES = {
-    REPLICAS: "missing replicas",
-    COMPLETIONS: "a failed job",
-    DATA: "starts without data",
-    REQUESTS: "lost requests",
-}
 _ROLLED_BACK = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_COMPLETED)
 
 
@@ -24,7 +17,7 @@ def find_reservations(result: RunResult) -> dict[str, str]:
     if result.state != "PASS":
         return warnings
     texts = {}
-    if caveats := sum(bool(verdict.caveat) for verdict in result.verdicts):
+    if caveats := sum(bool(verdict.caveat) for verdict in result.verdicts) + result.judgement.outcome.is_caveat:
         texts[CAVEAT] = count_of(caveats, "caveat")
     services, short_name = result.history.services.by_name.items(), result.scenario.stack.short_name
     if names := [short_name(name) for name, s in services if any(state in _ROLLED_BACK for state in s.update.values)]:

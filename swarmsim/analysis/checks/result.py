@@ -44,9 +44,6 @@ class RunResult(Protocol):
     def unused(self) -> Sequence[Any]: ...
 
     @property
-    def harms(self) -> Sequence[Any]: ...  # see `harm.Harm`
-
-    @property
     def digest(self) -> str: ...
 
     @property

@@ -36,6 +36,8 @@ PASS, FAIL, UNKNOWN = State.PASS, State.FAIL, State.UNKNOWN
 
 #: The name of the verdict for the violations that no other check reports.
 INVARIANTS = "invariants"
+#: The name of the verdict on lasting harm.
+HARM = "harm"
 #: The name of the verdict that a strict run adds.
 STRICT = "strict"
 #: The name of the only verdict of a run that is skipped.

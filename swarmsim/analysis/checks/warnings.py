@@ -1,7 +1,7 @@
 """Defines the warnings of a run (docs/checks.md#warnings). `Result.unused` lists them all, for every output.
 
 Most are about input that had no effect, and so was not tested; `unused*.py` and `missed.py` in `runner` find it. Some
-of these change a verdict with `--strict`. Those about `harm` never do.
+of these change a verdict with `--strict`.
 """
 
 from __future__ import annotations
@@ -14,8 +14,6 @@ CONDITION, TARGET, COMPONENT, LOOP, NAME, COMMAND = "when", "target", "component
 FILE, REPEATED, NO_WAIT, ROLLOUT, UNIT = "file", "repeated", "no-wait", "rollout", "unit"
 #: The subject of these is the whole warning: about the file, the nodes' memory, and the run of the user's program.
 SCENARIO, MEMORY, PROGRAM = "scenario", "memory", "program"
-#: The subject of these is a service, and the reason is the whole warning.
-HARM = REPLICAS, COMPLETIONS, DATA, REQUESTS = "replicas", "completions", "data", "requests"
 #: The kinds that matter even if only one seed has them.
 _WITH_ANY_SEED = (MEMORY, PROGRAM, UNIT)
 #: The kinds that mean that the experiment missed, and so fail a run with `--strict`.
@@ -55,8 +53,6 @@ class Unused(NamedTuple):
     def text(self) -> str:
         if self.kind in (SCENARIO, MEMORY, PROGRAM):
             return self.subject
-        if self.kind in HARM:
-            return self.reason
         where = f"line {self.line}: " if self.line else ""
         reason = f": {self.reason}" if self.reason else ""
         option = "--set " if self.kind == SETTING else ""
@@ -85,19 +81,14 @@ def is_idle_component(item: Unused, components: Iterable[str | type]) -> bool:
 def unused_in_all(runs: Iterable[Sequence[Unused] | None]) -> tuple[Unused, ...]:
     """Return the warnings that all runs have, with the first run's reason. Unfinished runs are None, and are ignored.
 
-    For each kind in `_WITH_ANY_SEED`, return the warnings of the first run that has any. Harm to a service counts
-    with any run, and has the reason of the first.
+    For each kind in `_WITH_ANY_SEED`, return the warnings of the first run that has any.
     """
     common: Sequence[Unused] | None = None
-    harm: dict[tuple[str, str], Unused] = {}
-    for warnings in (warnings for warnings in runs if warnings is not None):
-        for item in (item for item in warnings if item.kind in HARM):
-            harm.setdefault((item.kind, item.subject), item)
-        run = [item for item in warnings if item.kind not in HARM]
+    for run in (warnings for warnings in runs if warnings is not None):
         if common is None:
             common = run
             continue
         subjects, kinds = {item.subject for item in run}, {item.kind for item in common}
         kept = [item for item in common if item.subject in subjects or item.kind in _WITH_ANY_SEED]
         common = [*kept, *(item for item in run if item.kind in _WITH_ANY_SEED and item.kind not in kinds)]
-    return (*(common or ()), *harm.values())
+    return tuple(common or ())

@@ -1,4 +1,4 @@
-"""Decides whether a service's tasks have finished their work. Measures, warnings and strict runs all ask here.
+"""Decides whether a service's tasks have finished their work. Measures and the check *harm* ask here.
 
 At the end of a run, the tasks keep running, have finished as meant, or have ended although they should not have. Tasks
 that the swarm always restarts keep running, even if one is missing at that moment.
@@ -36,6 +36,7 @@ class Work(NamedTuple):
     ending: Ending
     done: int  # the replicas that are available or have finished as meant; for a job, its completed tasks
     needed: int
+    lost_on: str = ""  # for a global job: a node whose task was shut down before it completed
 
     @property
     def is_short(self) -> bool:
@@ -76,8 +77,11 @@ def _work_of_job(history: History, job: ServiceHistory) -> Work:
         if task.stored is not None and task.stored.iteration == job.event.iteration:
             newest[task.name] = task
     given_up = sum(RestartRefused in task.latest for task in newest.values())
-    needed = job.event.completions if job.mode == "replicated-job" else done + given_up
-    stored = (task.stored for task in newest.values() if task.stored is not None)
-    if any(should_run(e) and e.now <= TaskState.RUNNING for e in stored) or (done < needed and not given_up):
+    stored = [task.stored for task in newest.values() if task.stored and RestartRefused not in task.latest]
+    needed, lost = job.event.completions, []
+    if job.mode == "global-job":
+        lost = [e.node for e in stored if not should_run(e) and e.now is not TaskState.COMPLETE]
+        needed = done + given_up + len(lost)
+    if any(should_run(e) and e.now <= TaskState.RUNNING for e in stored) or (done < needed and not (given_up or lost)):
         return Work(Ending.RUNS, done, done)
-    return Work(Ending.FINISHED if done >= needed else Ending.ENDED, done, needed)
+    return Work(Ending.FINISHED if done >= needed else Ending.ENDED, done, needed, min(lost, default=""))

@@ -70,6 +70,12 @@ class Reason(Enum):
 
 
 ON_A_LOST_NODE = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN)
+#: The steps of a repair that needs no operator.
+UNDER_WAY = (
+    Reason.EXITED, Reason.FAILED, Reason.STOPPING, Reason.NO_TASK, Reason.SCHEDULING, Reason.RESTART_DELAY,
+    Reason.FAILED_START, Reason.OLD_TASK, Reason.NETWORK_SYNC, Reason.PULLING, Reason.STARTING, Reason.NOT_LISTENING,
+    Reason.NOT_HEALTHY,
+)  # fmt: skip
 
 
 class View(Enum):

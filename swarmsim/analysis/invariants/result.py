@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any, Protocol
 
 from swarmsim.scenario.loader import Scenario
@@ -13,6 +13,7 @@ from ..checks.result import RunResult
 from ..checks.verdict import Verdict
 from ..checks.violation import Violation
 from ..checks.warnings import Unused
+from ..history import History
 
 
 class ObserverLike(Protocol):
@@ -39,7 +40,16 @@ class FinishedRun(RunResult, Protocol):
     def standard_verdicts(self) -> Sequence[Verdict]: ...
 
     @property
-    def input_warnings(self) -> Sequence[Unused]: ...  # the warnings that do not depend on the final verdicts
+    def further_judge(self) -> Callable[[Any], list[Verdict]] | None: ...
+
+    @property
+    def is_strict(self) -> bool: ...
+
+    @property
+    def early_violations(self) -> Sequence[str]: ...
+
+    @property
+    def history_with_routes(self) -> History: ...
 
     @property
     def undisturbed(self) -> Any: ...  # for a run with a crash point: see `judging.same_end.Undisturbed`

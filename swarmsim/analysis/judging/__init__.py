@@ -4,7 +4,7 @@ Every run takes the same three steps. Read the files in this order:
 
     collect.py    gathers the `Violation`s of all checks, expectations and invariants
     explain.py    applies limitations, waivers and excuses to each; the result is a `Judgement`, which has the outcome
-    verdicts.py   derives the verdicts that a report lists, and so the exit code
+    verdicts.py   derives the verdicts that a report lists, and so the exit code; `harm.py` is one of them
 
 `attribution.py` is the part of the second step that blames a user's component, with the counts of `evidence.py`
 and the wording of `decisions.py`.
@@ -17,25 +17,19 @@ are not the user's. `program_expectations.py` chooses the expectations that judg
 
 These mechanisms soften or qualify a verdict, in this order. Do not add another. Those in `explain.py` change only the
 outcome and the verdict *invariants*: a check or expectation that failed still fails, unless a script's excuse applies.
-A strict run that accepts one mechanism can still fail by another, as when a waived *convergence* hides a limitation.
 
-    mechanism            applied in            effect                              a strict run
-    -------------------  --------------------  ----------------------------------  ----------------------------------
-    tolerated slot       checks/convergence    *convergence* allows the shortfall  fails if a service is left down
-    convergence: waived  checks/convergence    *convergence* passes                accepts it
-    caveat               checks/expectations   a PASS says what it leaves out      fails
-    nothing_happens      checks/expectations   no warning that it was not tested   accepts it
-    violates             checks/__init__.py    the check's FAIL becomes PASS       accepts it
-    verdicts_at_stop     runner/result.py      verdicts are replaced (see below)   judges the replacements
-    is_in_doubt          runner/result.py      a FAIL becomes UNKNOWN              does not pass, like any other run
-    unsatisfiable        explain.py            the problem is no violation         fails if a service is left down
-    limitation           explain.py            the problem is no violation         fails
-    not judged           explain.py            the problem is no violation         fails
-    component's waives   explain.py            it is dropped, or unsatisfiable     fails if a service is left down
-    script's excuse      explain.py            failed expectations, *convergence*  accepts it
-                                               and *applications* are dropped
-    warning              checks/warnings.py    names unused input, or harm         fails for the kinds in `MISSED`
-    reservation          checks/reservations   the summary of a PASS mentions it   accepts it
+    mechanism                applied in            effect
+    -----------------------  --------------------  -------------------------------------------------------------
+    tolerated slot           checks/convergence    *convergence* leaves the shortfall to *harm*
+    consent                  checks/consent.py     an expectation, a waiver or `x-sim.accept` accepts harm
+    caveat                   checks/expectations   a PASS says what it leaves out, and fails a strict run
+    nothing_happens          checks/expectations   the expectation need not be tested
+    violates                 checks/__init__.py    the check's FAIL becomes PASS
+    verdicts_at_stop         runner/result.py      verdicts are replaced (see below)
+    is_in_doubt              runner/result.py      a FAIL becomes UNKNOWN
+    unsatisfiable, waives    explain.py            the problem is no violation
+    limitation, not judged   explain.py            the problem is no violation, but a caveat
+    script's excuse          explain.py            failed expectations, *convergence*, *applications* and *harm* go
 
 Two of them are fields of `Result` that serve only a user's program. `verdicts_at_stop` has the verdicts from the time
 when a controller stopped, and those to which `program_expectations.py` has added a caveat. `is_in_doubt` means that the

@@ -18,13 +18,15 @@ _OTHER_VERDICTS = {
     "all other verdicts pass but the stricter rules of docs/survive.md find a problem.",
     "invariants": "No built-in invariant was violated.\n\nIt replaces `timeline` and `convergence` in `explore`, and "
     "with `checks: invariants` or `checks: compare`. It is UNKNOWN if `stop_at` ends the run before an entry has "
-    "fired. With a component or `--strict`, it also reports violations that no other verdict shows.",
-    "strict": "In a strict run, the outcome is neither a SwarmKit limitation nor `not judged`, no service is "
-    "left without replicas, no PASS has a caveat, and the experiment did not miss.\n\nIt appears only as a FAIL. A "
-    "caveat is an unreachable service behind `restored_within`, a node without overlay traffic or a removed port "
-    "behind `reachable_within`, a replica that a command took away or whose node was away behind either, a link fault "
-    "that requests ignore behind `lost`, or a leader that cannot commit behind `leader: any` or `convergence`. "
-    "See docs/checks.md#strict-runs.",
+    "fired. With a component, it also reports violations that no other verdict shows.",
+    "harm": "Nothing lasting went wrong that the file does not accept.\n\nIt appears only if it does not pass. It "
+    "fails for missing replicas or completions, a crash loop, a service that stays unreachable, a leader that cannot "
+    "commit, and harm to data. See docs/checks.md#harm.",
+    "strict": "In a strict run, no PASS has a caveat.\n\nIt appears only if it does not pass. A caveat is the outcome "
+    "`SwarmKit limitation` or `not judged`, an unreachable service behind `restored_within`, a node without overlay "
+    "traffic or a removed port behind `reachable_within`, a replica that a command took away or whose node was away "
+    "behind either, a link fault that requests ignore behind `lost`, or a leader that cannot commit behind "
+    "`leader: any`. See docs/checks.md#strict-runs.",
     "same end": "A run with a crash point ends with the same objects, specs and results of updates as the run "
     "without it.\n\nTasks may be on other nodes. An ID counts as what it names. In the texts of a program, whatever "
     "differs between two undisturbed runs on different dates is ignored. A job must have run equally often. An update "

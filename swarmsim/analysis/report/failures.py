@@ -20,7 +20,7 @@ from ..checks.expectations.outage_texts import Wait
 from ..checks.explanations import explain_all
 from ..checks.outcome import Finding, Outcome
 from ..checks.result import RunResult
-from ..checks.verdict import FAIL, PINS, STRICT, Explanation, Verdict
+from ..checks.verdict import FAIL, HARM, PINS, STRICT, Explanation, Verdict
 from ..history import History
 from ..history.constraints import explain_unplaced_services
 from ..history.tasks import with_readable_name
@@ -86,7 +86,7 @@ def find_failures(result: RunResult, is_brief: bool = False) -> list[Failure]:
         checks = folded.pop(verdict.name, [])
         own = tuple(f for f in left if verdict.name != PINS and any(_explains(f, v) for v in (verdict, *checks)))
         left = [finding for finding in left if finding not in own]
-        causes, remarks = list(explanation.causes), list(explanation.remarks)
+        causes, remarks = list(explanation.causes), [] if verdict.name == HARM else list(explanation.remarks)
         remarks += _describe_findings(result, own, explanation, is_brief)
         if verdict.name == STRICT:
             caveats = (other.caveat for other in result.verdicts if other.caveat not in explanation.text)
@@ -110,6 +110,7 @@ def find_failures(result: RunResult, is_brief: bool = False) -> list[Failure]:
                 tested = (Statement(f"The tested cause is the same as for `{same.verdict.name}`."),)
             failure = failure._replace(tested=tested, passes_without=cause.passes_without)
         remarks += map(_describe_folded, checks)
+        remarks += explanation.remarks if verdict.name == HARM else ()  # the lines that accept it come last
         explanation = explanation._replace(causes=tuple(causes), remarks=tuple(remarks))
         failures.append(failure._replace(explanation=explanation))
     return failures

@@ -56,7 +56,7 @@ def find_missing_data(result: RunResult) -> list[MissingData]:
     missing = []
     for old, recorded in pairs:
         new = recorded.event
-        for risk in judge.within_cluster(old, new, tasks):
+        for risk in judge.sparing_minorities(new.service, judge.risks(old, new), tasks):
             is_lost, reason = risk.kind.ends_with_container, risk.reason
             node = old.node if is_lost or risk.old is None else _storage(specs[old.task], risk.old, old.node)[0]
             if risk.kind == "other-storage" and risk.new is not None and _is_created_by_stack(risk.new):
@@ -86,7 +86,12 @@ def data_outside_volumes(result: RunResult) -> dict[str, str]:
 
 
 def starts_without_data(result: RunResult) -> dict[str, list[Micros]]:
-    """Return the times at which each service started without data that matters, or that may matter.
+    """Return the times at which each service started without data that matters, or that may matter."""
+    return dict(group_pairs((start.event.service, start.at) for start, _ in harmful_starts(result)))
+
+
+def harmful_starts(result: RunResult) -> Iterator[tuple[Recorded, list[DataRisk]]]:
+    """Yield those starts with their risks.
 
     Left out are a service that accepts `empty-volume`, and a member that has moved but can copy the data from its
     cluster. A member without a volume always counts, because one power cut would then lose everything.
@@ -97,13 +102,11 @@ def starts_without_data(result: RunResult) -> dict[str, list[Micros]]:
     risks = {new.seq: judge.risks(old, new.event) for old, new in _successions(result, all_starts)}
     starts = [result.trace[seq] for seq, own in risks.items() if not all(risk.seems_shared for risk in own)]
     times = [start.at for start in starts]
-    by_service: dict[str, list[Micros]] = {}
     for start in starts:
         close = starts[bisect_left(times, start.at - COPY_TIME) : bisect_left(times, start.at + COPY_TIME)]
         tasks = Counter({other.event.name: other.event.service for other in close}.values())
         if not judge.is_harmless(start.event.service, risks[start.seq], tasks):
-            by_service.setdefault(start.event.service, []).append(start.at)
-    return by_service
+            yield start, judge.sparing_minorities(start.event.service, risks[start.seq], tasks)
 
 
 def all_starts_without_data(result: RunResult, important: Mapping[str, list[Micros]]) -> dict[str, list[Micros]]:
@@ -161,10 +164,10 @@ class _Judge:
             self._risks[key] = [risk for risk in risks if risk.worth is not Worth.REPLACEABLE]
         return self._risks.get(key, [])
 
-    def within_cluster(self, old: ContainerStarted, new: ContainerStarted, tasks: Counter[str]) -> list[DataRisk]:
+    def sparing_minorities(self, service: str, risks: list[DataRisk], tasks: Counter[str]) -> list[DataRisk]:
         from swarmsim.scenario.workload.data_risks import sparing_minorities
 
-        return sparing_minorities(self._defining(new.service), new.service, self.risks(old, new), tasks)
+        return sparing_minorities(self._defining(service), service, risks, tasks)
 
     def is_harmless(self, service: str, risks: list[DataRisk], tasks: Counter[str]) -> bool:
         from swarmsim.scenario.workload.data_risks import is_minority

@@ -50,7 +50,7 @@ def tally_lines(tally: OutcomeTally, command: str = "") -> list[str]:
             counts = [(name, runs) for (kind, name), runs in tally.names.most_common() if kind is outcome]
             lines += [f"{outcome.label}:"] if counts else []
             lines += [f"{runs:>6}  {name}, first with seed {tally.first_seed[outcome, name]}" for name, runs in counts]
-        if seeds := [seed for (outcome, _), seed in tally.first_seed.items() if outcome.fails_if_strict]:
+        if seeds := [seed for (outcome, _), seed in tally.first_seed.items() if outcome.is_caveat]:
             strict_command = f"{command} --strict --seeds {seeds[0]}"
             lines.append(f"to get the scenario of a limitation or an unjudged run: {strict_command}")
     return [*lines, f"outcomes: {tally.line()}"]

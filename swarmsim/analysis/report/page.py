@@ -23,14 +23,14 @@ from swarmsim.text import (
     format_rough,
     format_run_time,
     join_and,
-    with_short_digests,
     wrap,
 )
 from ..checks.conclusion import conclude
+from ..checks.harms import HarmKind
 from ..checks.outcome import Outcome
 from ..checks.reservations import find_reservations
 from ..checks.result import RunResult
-from ..checks.warnings import COMPLETIONS, HARM, REPLICAS
+from ..checks.verdict import HARM
 from ..history import History
 from ..history.constraints import explain_unplaced_services
 from ..history.endings import Ending, work_at_end
@@ -176,7 +176,7 @@ def _harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief
 
     history = result.history
     ends = _services_with_stated_end(result)
-    stated = {(harm.kind, harm.service) for harm in result.harms} | {(REPLICAS, name) for name in ends}
+    stated = _reported_harm(result) | {(HarmKind.REPLICAS, name) for name in ends}
     settings = partial(settings_of_parts, result)
     outside = data_outside_volumes(result)
     services = service_lines(
@@ -189,11 +189,16 @@ def _harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief
 
 
 def _services_with_stated_end(result: RunResult) -> set[str]:
-    """Return the services that have finished, or have a failure or a warning. "" stands for any other subject."""
+    """Return the services that have finished, or have a failure. "" stands for any other subject."""
     history = result.history
     names = {name for name in history.services.by_name if work_at_end(history, name).ending is Ending.FINISHED}
-    names.update(harm.service for harm in result.harms if harm.kind in (REPLICAS, COMPLETIONS))
-    return names | {problem.service for v in result.verdicts if v.state == "FAIL" for problem in v.violations}
+    problems = (problem for verdict in result.verdicts if verdict.state == "FAIL" for problem in verdict.violations)
+    return names | {problem.service for problem in problems}
+
+
+def _reported_harm(result: RunResult) -> set[tuple[HarmKind, str]]:
+    problems = (problem for verdict in result.verdicts if verdict.name == HARM for problem in verdict.violations)
+    return {(HarmKind(problem.kind), problem.service) for problem in problems}
 
 
 def _remark_lines(result: RunResult) -> list[Line]:
@@ -226,10 +231,7 @@ def _wrapped(texts: Iterable[str]) -> list[Line]:
 
 def _unused_warnings(result: RunResult) -> list[Line]:
     in_verdicts = {text for verdict in result.verdicts for text in (verdict.seen, *verdict.details)}  # with --strict
-    lines = _wrapped(item.warning for item in result.unused if item.text not in in_verdicts and item.kind not in HARM)
-    for harm in result.harms:
-        lines += [*_wrapped([f"warning: {with_short_digests(harm.sentence)}"]), Line(f"  - {harm.expectation}")]
-    return lines
+    return _wrapped(item.warning for item in result.unused if item.text not in in_verdicts)
 
 
 def replay_notes(result: RunResult) -> list[str]:
@@ -434,6 +436,8 @@ def _reservations(result: RunResult) -> list[str]:
     history = result.history
     texts = [f"{name} {time_unreachable(history, name)}" for name in unreachable_services(history)[:1]]
     texts = texts or [f"{name} partly unreachable" for name in list(describe_unreachable(history))[:1]]
+    if any(kind is HarmKind.UNREACHABLE for kind, _ in _reported_harm(result)):
+        texts = []
     if history.clients and not any(client.sent for client in history.clients):
         texts.append("no requests sent")
     others = [*find_reservations(result).values(), *describe_stand_ins(result.scenario)]

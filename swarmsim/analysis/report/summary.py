@@ -16,7 +16,7 @@ from swarmsim.terminal import Line
 from swarmsim.text import count_of, format_length, format_seconds, join_and, join_commas, with_short_digests, wrap
 from swarmsim.trace.events import ContainerNotKilled, TaskChanged
 from ..checks.expectations.cause_texts import describe_duplicate
-from ..checks.warnings import DATA, REPLICAS, REQUESTS
+from ..checks.harms import HarmKind
 from ..history import Downtime, History, View
 from ..history.downtime import MIN_UPTIME, time_at_lowest
 from ..history.missing import describe_missing, shortfall
@@ -59,13 +59,13 @@ def service_lines(
     missing_data: Sequence[MissingData] = (),
     is_brief: bool = False,
     settings: Settings | None = None,
-    stated: Container[tuple[str, str]] = (),
+    stated: Container[tuple[HarmKind, str]] = (),
     outside_volumes: Mapping[str, str] | None = None,
 ) -> list[Line]:
     """Return a table of how long each service was down or degraded and why, and a line for the other services.
 
     `is_brief` leaves out what Docker shows, and the table if it would have only one row. `stated` has the kinds of
-    harm, each with its service, that a warning or a failure already states.
+    harm, each with its service, that a failure already states.
     """
     affected = {name: downtime for name, downtime in history.downtime.items() if downtime.outages}
     no_downtime = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in affected]
@@ -82,24 +82,25 @@ def service_lines(
     harmed |= twice.keys()
     unaffected = [name for name in no_downtime if name not in at_end and name not in harmed]
 
-    paragraphs = _abridge(list(unreachable.values()), "with unreachable tasks")
+    unstated = [text for name, text in unreachable.items() if (HarmKind.UNREACHABLE, name) not in stated]
+    paragraphs = _abridge(unstated, "with unreachable tasks")
     paragraphs += [describe_duplicate(duplicate, history.end) for duplicate in twice.values()][:MAX_SERVICES]
     paragraphs += describe_cut_off_leader(history)
     has_survivors = any(history.trace.of(ContainerNotKilled))  # no explanation of a failure names these
-    if has_survivors or any((REPLICAS, name) not in stated for name in affected_services(history)):
+    if has_survivors or any((HarmKind.REPLICAS, name) not in stated for name in affected_services(history)):
         paragraphs += describe_failing_nodes(history)
     paragraphs += [] if is_brief else describe_hidden_outages(history)
-    ends = [f"{name} at the end: {state}" for name, state in at_end.items() if (REPLICAS, name) not in stated]
+    ends = [f"{name} at the end: {state}" for name, state in at_end.items() if (HarmKind.REPLICAS, name) not in stated]
     paragraphs += _abridge(ends, "in such a state")
-    reachable = (name for name in no_downtime if name not in unreachable and (REQUESTS, name) not in stated)
+    reachable = (name for name in no_downtime if name not in unreachable)
     if lossy := [f"{name} ({losses[name].lost} of {losses[name].sent})" for name in reachable if name in losses]:
         paragraphs.append(f"requests lost without an outage: {join_commas(lossy, MAX_LISTED_NAMES)}")
 
     if is_brief and len(affected) == 1:
         [name] = affected
-        out = _outage_lines(history, name, (REPLICAS, name) in stated, settings)
+        out = _outage_lines(history, name, (HarmKind.REPLICAS, name) in stated, settings)
     else:
-        remarks = {name: _outage_remarks(history, name, (REPLICAS, name) in stated) for name in affected}
+        remarks = {name: _outage_remarks(history, name, (HarmKind.REPLICAS, name) in stated) for name in affected}
         out = _outage_table(history, remarks, settings, MAX_WITH_SETTINGS if is_brief else MAX_SERVICES)
     growths = {name: growth for name in no_downtime if (growth := slowest_growth(history, name))}
     for name in sorted(growths, key=lambda name: growths[name].length)[-1:]:
@@ -228,7 +229,7 @@ def _warnings(
     history: History,
     missing_data: Sequence[MissingData],
     overlaps: Sequence[TwoWriters],
-    stated: Container[tuple[str, str]],
+    stated: Container[tuple[HarmKind, str]],
     outside_volumes: Mapping[str, str],
 ) -> list[str]:
     """Warn about data that is lost, left behind or on a single node, overlapping tasks, and mixed image versions."""
@@ -239,17 +240,18 @@ def _warnings(
         if is_replicated and name not in moved and name not in outside_volumes:
             volumes.setdefault((name, node), []).append(source)
     single_node = [f"{name} on {node} ({join_and(sources)})" for (name, node), sources in volumes.items()]
+    unstated = (overlap for overlap in overlaps if (HarmKind.TWO_WRITERS, overlap.service) not in stated)
     warnings = {
         **_missing_by_heading(history, missing_data),
-        TWO_WRITERS: [describe_writers(overlap) for overlap in overlaps],
+        TWO_WRITERS: [describe_writers(overlap) for overlap in unstated],
         "started before the old task had stopped": list(dict.fromkeys(wait.name for wait in history.expired_waits)),
         "data on one node only": single_node,
         "different versions of one image": describe_mixed_versions(history),
     }
     warnings["data at risk"] += [f"{name} ({why})" for name, why in outside_volumes.items() if name not in moved]
     left_behind = history.data.left_behind
-    if len(left_behind) == 1 and not missing_data and (DATA, service_of(left_behind[0].name)) in stated:
-        del warnings["data left behind"]  # the warning says where
+    if len(left_behind) == 1 and not missing_data and (HarmKind.NO_DATA, service_of(left_behind[0].name)) in stated:
+        del warnings["data left behind"]  # the verdict says where
     texts = (f"{heading}: {join_commas(items, MAX_LISTED_NAMES)}" for heading, items in warnings.items() if items)
     return wrap_each(texts, "    ")
 

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property
 
@@ -61,6 +62,13 @@ def under_another_stack_name(scenario: Scenario, host: str) -> str:
         return ""
     matches = (name for name in names if re.fullmatch(rf"([\w-]+)_{re.escape(name)}(\.\1_[\w-]+)?", host))
     return names.get(max(matches, key=len, default=""), "")
+
+
+def versions(scenario: Scenario) -> Iterator[Scenario]:
+    """Yield the scenario, and a copy with the services of each later deploy."""
+    yield scenario
+    for stack in scenario.deploys.values():
+        yield scenario.copy_with(stack=stack, services={spec.name: spec for spec in stack.services})
 
 
 def doubt_about_nodes(option: str) -> str:

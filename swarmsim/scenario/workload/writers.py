@@ -1,6 +1,6 @@
 """Decides why two containers of a service write the same data, and whether that is an error.
 
-`plan` and `survive` both ask here. `analysis/history/writers.py` finds the overlaps in a run.
+`plan`, `survive` and the check *harm* ask here. `analysis/history/writers.py` finds the overlaps in a run.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from ..compose.findings import WorkloadRole
 from .facts import ServiceFacts
-from .roles import ServiceRole
+from .roles import ServiceRole, roles
 
 _DOUBT = "Its role is a guess. If two must not write at once, write x-sim: {role: stateful}."
 
@@ -44,6 +44,12 @@ class WriterRisk(NamedTuple):
 
 def minds_two_writers(role: ServiceRole) -> bool:
     return role.role is not WorkloadRole.JOB and not role.may_run_twice
+
+
+def needs_single_writer(facts: ServiceFacts, source: str) -> bool:
+    """Return whether a second writer of this volume or path may matter. It does not for logs beside the data."""
+    is_beside_data = bool(facts.data_mounts) and source in set(facts.local_data) - set(facts.data_sources)
+    return minds_two_writers(roles(facts.scenario)[facts.name]) and not is_beside_data
 
 
 def can_have_two_writers(facts: ServiceFacts, role: ServiceRole) -> bool:

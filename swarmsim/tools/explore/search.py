@@ -165,7 +165,7 @@ class GeneratedRun(RunRecord):
         return self.judgement.signature
 
     def fails(self, strict: bool) -> bool:
-        return self.state != "PASS" or (strict and self.judgement.outcome.fails_if_strict)
+        return self.state != "PASS" or (strict and self.judgement.outcome.is_caveat)
 
     def to_json(self) -> dict[str, Any]:
         summary = {"seed": self.seed, "state": self.state, "wrong": self.reasons}

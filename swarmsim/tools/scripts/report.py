@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from swarmsim.analysis.checks import Applications, Convergence
-from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict
+from swarmsim.analysis.checks.verdict import FAIL, HARM, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.analysis.checks.warnings import PROGRAM, Unused
 from swarmsim.analysis.judging.rhythm import describe_stopped_jobs
@@ -39,7 +39,7 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
         notes.append("All hosts have left the swarm. The report and the checks leave out these last commands.")
         result = _before_teardown(result)
     warnings = [*done.clock_problems, *_real_time_waits(judge), *(_not_judged(judge) if verdict.passed else ())]
-    excused = (Convergence.name, Applications.name) if done.exit_code and not judge.as_test else ()
+    excused = (Convergence.name, Applications.name, HARM) if done.exit_code and not judge.as_test else ()
     result = replace(result, command=done.command, command_verdict=verdict, excused=excused)
     result.is_in_doubt = bool(done.clock_problems or done.given_up)
     return _with_warnings(CommandRun(done.command, done.exit_code, result, *facts, notes), warnings + unused)

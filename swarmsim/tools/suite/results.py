@@ -14,8 +14,8 @@ from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.analysis.checks.impact import Kind
-from swarmsim.analysis.checks.reservations import CAVEAT, HARM_NAMES, WARNING
-from swarmsim.analysis.checks.warnings import EXPECTATION, HARM, Unused, unused_in_all
+from swarmsim.analysis.checks.reservations import CAVEAT, WARNING
+from swarmsim.analysis.checks.warnings import EXPECTATION, Unused, unused_in_all
 from swarmsim.analysis.history.uptime import format_uptime
 from swarmsim.api.grouping import group_pairs
 from swarmsim.runner.batch.record import RunRecord, format_seeds, seeds_argument, worst_state
@@ -131,14 +131,14 @@ class FileReport:
 
     @property
     def unused(self) -> tuple[Unused, ...]:
-        """The parts of the scenario that had no effect with any seed, and the harm of each seed."""
+        """The parts of the scenario that had no effect with any seed."""
         return unused_in_all(run.unused for run in self.runs)
 
     @property
     def warnings(self) -> list[str]:
         """The warnings that `details` does not show already. A caveat is shown for the first seed that has one."""
         details = "\n".join(reason for run in self.runs if run.state == self.state for reason in run.reasons)
-        warnings = [self._describe(item) for item in self.unused if item.text not in details]
+        warnings = [item.warning for item in self.unused if item.text not in details]
         if run := next((run for run in self.runs if run.caveats), None):
             warnings += [f"warning: seed {run.seed}: {caveat}" for caveat in run.caveats]
         if run := next(
@@ -146,12 +146,6 @@ class FileReport:
         ):
             warnings += [f"note: seed {run.seed}: {note}" for note in run.uptime_notes]
         return warnings
-
-    def _describe(self, warning: Unused) -> str:
-        if warning.kind not in HARM or len(self.runs) == 1:
-            return warning.warning
-        seed = next(run.seed for run in self.runs if warning in (run.unused or ()))
-        return f"warning: seed {seed}: {warning.text}"
 
     @property
     def reservations(self) -> list[str]:
@@ -184,8 +178,7 @@ class FileReport:
         if self.runs[0].mutated_seeds:
             return f"has an expectation that cannot fail ({count_of(len(self.runs), 'seed')})"
         if not failed_seeds:
-            others = [kind for kind in self.reservations if kind not in HARM_NAMES.values()]
-            reservations = f", with {join_and(others, 4)}" if others else ""
+            reservations = f", with {join_and(self.reservations, 4)}" if self.reservations else ""
             return (
                 count_of(len(self.runs), "seed")
                 + self._crash_points()

@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from swarmsim.analysis.checks.conclusion import conclude
-from swarmsim.analysis.checks.reservations import HARM_NAMES, find_reservations
+from swarmsim.analysis.checks.reservations import find_reservations
 from swarmsim.analysis.checks.uptime_summary import assumptions
 from swarmsim.analysis.history.long_runs import is_long, lowest_uptime
 from swarmsim.api.values import UNITS
@@ -159,7 +159,7 @@ def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: 
     downtimes = history.downtime.items()
     record.outages = {short_name(name): downtime.longest / 1e6 for name, downtime in downtimes}
     record.not_recovered = tuple(short_name(name) for name, downtime in downtimes if not downtime.recovered)
-    record.reservations = (*(HARM_NAMES[harm.kind] for harm in result.harms), *find_reservations(result))
+    record.reservations = tuple(find_reservations(result))
     record.conclusion = conclude(result)
     record.is_strict = result.is_strict
     record.chosen_nodes = history.entries.affected_nodes

@@ -45,7 +45,7 @@ HIDDEN = [
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("fault", "cause"), HIDDEN)
-def test_a_restored_service_that_clients_cannot_reach_says_so_and_fails_if_strict(fault: Data, cause: str) -> None:
+def test_a_restored_service_that_clients_cannot_reach_says_so_and_is_caveat(fault: Data, cause: str) -> None:
     result = run(RESTORED, fault)
 
     verdict = result.verdicts[0]

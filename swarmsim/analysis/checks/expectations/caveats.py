@@ -43,7 +43,7 @@ from .restored_texts import after_entry, describe_recovery, is_loop
 
 #: The kinds of caveat. Each is the kind of the violation that `--strict` reports.
 UNREACHABLE, NOT_DESIRED, NO_COMMIT = "restored-but-unreachable", "replica-not-desired", "leader-cannot-commit"
-OTHER_SERVICE_DOWN, NO_DATA = "needed-service-down", "started-without-data"
+OTHER_SERVICE_DOWN, UNSAFE_DATA = "needed-service-down", "unsafe-data"
 #: A longer run may not have this caveat, so it makes a strict run UNKNOWN.
 UNDECIDED = "run-too-short"
 

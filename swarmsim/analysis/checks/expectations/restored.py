@@ -136,6 +136,8 @@ def _qualified_pass(answer: Answer, e: BoundExpectation, history: History, end: 
         # The replicas were back in time, but clients may not have reached them.
         as_reachable = replace(e, property=REACHABLE_WITHIN)
         reachable = _judge(as_reachable, history, end)
+        if reachable.state is FAIL and all(history.unreachable[late.service].ends_down for late in reachable.late):
+            return answer._replace(undisturbed=False)  # the check *harm* judges a service that stays unreachable
         if reachable.state is FAIL:
             caveat = caveats.describe_unreachable(reachable.late, as_reachable, history, end)
             answer = answer._replace(deadline=reachable.deadline, undisturbed=False)

@@ -7,7 +7,7 @@ must not decide the verdict. A subject that stays down then fails, and one that 
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from fractions import Fraction
 from functools import partial
 
@@ -36,7 +36,7 @@ from swarmsim.trace.application import PathStep, RequestPath
 from ..uptime_summary import describe_guesses, describe_longest, describe_lost_data, describe_with_stores, name_of
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, State
 from .answer import Answer, Gap, Property, empty_period
-from .caveats import NO_DATA, NOT_DESIRED, OTHER_SERVICE_DOWN, UNDECIDED, UNREACHABLE
+from .caveats import NOT_DESIRED, OTHER_SERVICE_DOWN, UNDECIDED, UNREACHABLE, UNSAFE_DATA
 
 MAX_CAVEATS = 4
 _ADD_AN_END = "add the period that the limit is for, such as `duration: 30d`"
@@ -152,8 +152,8 @@ class _Limit:
 
     def caveats(self) -> Iterator[tuple[str, str]]:
         """Yield the text and the kind of each fact that the PASS leaves out."""
-        if lost := self.lost_data():
-            yield lost, NO_DATA
+        if unsafe := self._unsafe_data():
+            yield unsafe, UNSAFE_DATA
         for subject in (subject for subject in self.subjects if subject != LEADER):
             for kind, text, state in self._stricter_measures(subject):
                 if state is not PASS:
@@ -189,12 +189,20 @@ class _Limit:
             yield UNREACHABLE, f"clients could not reach {name} for {format_rough(unreachable)}", self._state(path)
 
     def lost_data(self) -> str:
-        application = self._history.application
-        services = list({**application.starts_without_data, **application.unsafe_data})
-        if self._e.names:
-            services = services_of(application.paths.get(name_of(self.subjects[0]), self.subjects[0]))
+        services = self._concerned(self._history.application.starts_without_data)
         lost = describe_lost_data(self._history, services, Period(self._e.from_, self._e.until or FOREVER))
-        return lost or "; ".join(text for name, text in application.unsafe_data.items() if name in services)
+        return lost or self._unsafe_data()
+
+    def _unsafe_data(self) -> str:
+        unsafe = self._history.application.unsafe_data
+        return "; ".join(unsafe[name] for name in self._concerned(unsafe))
+
+    def _concerned(self, services: Iterable[str]) -> list[str]:
+        """Return those of the services that the expectation's subject depends on."""
+        if not self._e.names:
+            return list(services)
+        needed = services_of(self._history.application.paths.get(name_of(self.subjects[0]), self.subjects[0]))
+        return [name for name in services if name in needed]
 
 
 def _without_guesses(subject: Subject) -> Subject:

@@ -1,0 +1,133 @@
+"""Finds the outages that will not end by themselves, whichever instant the run ends at."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from swarmsim.api.values import format_duration
+from swarmsim.scenario.compose.findings import Cause
+from swarmsim.text import count_of, format_seconds
+from swarmsim.trace.events import ContainerExited, OutOfMemory
+from swarmsim.trace.routes import MAX_WAIT, Obstacle
+from ..checks.expectations.cause_texts import describe_stalled_leader, shorten_error
+from ..checks.harms import Harm, HarmKind
+from ..history import History, View
+from ..history.crash_loops import MAX_LOOP_GAP
+from ..history.endings import work_at_end
+from ..history.missing import describe_missing, shortfall
+from ..history.reasons import UNDER_WAY, Reason
+from ..history.settings import restart_limit
+from ..history.step_function import FOREVER, Period
+from ..invariants.result import FinishedRun
+from .collect import convergence_verdict
+
+_CUT_OFF = "but the run ends before"
+
+
+def lasting_outages(result: FinishedRun) -> Iterator[Harm]:
+    history = result.history
+    for name, service in history.services.by_name.items():
+        if service.event is None or service.removed:
+            continue
+        if service.mode.startswith("global") and not service.tasks and not history.replicas.of(name).tasks:
+            harm: Harm | None = _without_a_node(history, name)
+        elif service.is_job:
+            harm = _failed_job(history, name)
+        else:
+            harm = _missing_replicas(history, name) or _crash_loop(history, name) or _unreachable(result, name)
+            harm = harm or _awaited_crash(history, name)
+        if harm is not None:
+            yield harm
+    if convergence_verdict(result).passed and history.entries.actions:
+        if stalled := describe_stalled_leader(history, Period(history.end, history.end + 1)):
+            yield Harm(HarmKind.NO_COMMIT, "", stalled, history.end)
+
+
+def _without_a_node(history: History, name: str) -> Harm:
+    fact = f"{name} never has a task, as it has no node to run on"
+    if history.services.by_name[name].is_job:
+        return Harm(HarmKind.COMPLETIONS, name, fact, 0, (Cause.NO_START,), "completed: 0..", rests_on_nodes=True)
+    return Harm(HarmKind.REPLICAS, name, fact, 0, (Cause.NO_START,), "running: 0..", rests_on_nodes=True)
+
+
+def _failed_job(history: History, name: str) -> Harm | None:
+    work, spec = work_at_end(history, name), history.services.by_name[name].event
+    if spec is None or not work.is_short:
+        return None
+    fact = f"{name} ends with {work.done} of {count_of(work.needed, 'completion')}"
+    if work.lost_on:
+        fact += f", as its task on {work.lost_on} was lost, and Docker does not run it again"
+    elif spec.condition == "none":
+        fact += ", as `condition: none` allows no restart"
+    elif spec.max_attempts:
+        fact += f", as `max_attempts: {spec.max_attempts}` is used up"
+    return Harm(HarmKind.COMPLETIONS, name, fact, 0, (Cause.RESTART_POLICY,), f"completed: {work.done}..", work.done)
+
+
+def _missing_replicas(history: History, name: str) -> Harm | None:
+    """Report the replicas that nothing is restoring. A global service needs none on a node that is DOWN."""
+    if not work_at_end(history, name).is_short:
+        return None
+    history = history.as_desired
+    work, missing = work_at_end(history, name), shortfall(history, name, history.end)
+    statuses = [group.status for group in missing.groups] if missing else []
+    if not work.is_short or (statuses and all(status.reason in UNDER_WAY for status in statuses)):
+        return None
+    fact, causes = f"{name} ends with {work.done} of {count_of(work.needed, 'replica')}", [Cause.RESTART_POLICY]
+    if not statuses:
+        fact, causes = f"{fact}, as a container that exits with code 0 is not restarted", [Cause.CLEAN_EXIT, *causes]
+    elif any(status.reason is not Reason.NOT_RESTARTED for status in statuses):
+        fact, causes = f"{fact} ({shorten_error(describe_missing(history, name, history.end))})", [Cause.NO_RECOVERY]
+    elif setting := restart_limit(history, statuses[0]):
+        fact += f", as `{setting}` {'is used up' if setting.startswith('max') else 'allows no restart'}"
+        causes = [Cause.CLEAN_EXIT, *causes] if setting == "condition: on-failure" else causes
+    lowest = 0 if _crash_loop(history, name) else work.done
+    condition = f"running: {min(lowest, history.services.by_name[name].running.now)}.."
+    outages = history.downtime[name].outages
+    return Harm(HarmKind.REPLICAS, name, fact, outages[-1].since if outages else 0, tuple(causes), condition, lowest)
+
+
+def _crash_loop(history: History, name: str) -> Harm | None:
+    """Report a loop that lasts to the end, if the deployed version has exited with an error or run out of memory."""
+    loops, spec = history.crash_loops.of(name), history.services.by_name[name].event
+    if spec is None or not loops or loops[-1].until != FOREVER:
+        return None
+    for task in reversed(history.replicas.of(name).tasks):
+        ended = task.latest.get(ContainerExited)
+        if ended is None or ended.at < loops[-1].since or task.stored is None or task.stored.template != spec.template:
+            continue
+        if ended.event.code and (ended.event.why == "exited" or OutOfMemory in task.latest):
+            fact = f"{name} ends in a crash loop: its containers keep exiting with code {ended.event.code}"
+            return Harm(HarmKind.CRASH_LOOP, name, fact, loops[-1].since, (Cause.CRASH_LOOP,), "running: 0..")
+    return None
+
+
+def _awaited_crash(history: History, name: str) -> Harm | None:
+    """Report a version whose first crash the run would have waited for, if it had no fixed end."""
+    service = history.services.by_name[name]
+    spec = service.event
+    if spec is None or not (spec.ends_alone and spec.exit_code and service.desired.now):
+        return None
+    if spec.run_time > MAX_LOOP_GAP or history.crash_loops.final_version_crashes(name):
+        return None
+    fact = f"{name} is due to exit with code {spec.exit_code} within {format_duration(spec.run_time)} of its start"
+    causes, doubt = (Cause.CRASH_LOOP, Cause.RESTART_POLICY), f"{_CUT_OFF} that; set a longer `duration`"
+    return Harm(HarmKind.CRASH_LOOP, name, fact, history.end, causes, "running: 0..", doubt=doubt)
+
+
+def _unreachable(result: FinishedRun, name: str) -> Harm | None:
+    history = result.history_with_routes
+    missing = shortfall(history, name, history.end, View.REACHABLE)
+    status = next((group.status for group in missing.groups if group.status.obstacle), None) if missing else None
+    if status is None or status.obstacle is None or not history.unreachable[name].ends_down:
+        return None
+    since, doubt = history.unreachable[name].down_periods[-1].since, ""
+    last_change = max([since, *(action.ended_at or action.at for action in history.entries.actions)])
+    may_return = status.obstacle.awaits_gossip and status.obstacle is not Obstacle.GOSSIP_BLOCKED
+    if may_return and result.scenario.duration is not None and history.end < last_change + MAX_WAIT:
+        if result.scenario.has_rates:
+            return None
+        doubt = f"{_CUT_OFF} gossip can restore the routes; set a longer `duration`"
+    fact = f"{name} is unreachable from {format_seconds(since)} to the end"
+    fact += "" if doubt else f": {status.detail}"
+    return Harm(HarmKind.UNREACHABLE, name, fact, since, (Cause.NO_ROUTE,), "serving: 0..", doubt=doubt)
