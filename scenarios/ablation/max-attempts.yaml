@@ -11,3 +11,4 @@ services:
     x-sim: {pull: 1s, start: 200ms, run: 1s, exit: 1}
 expect:
   - {service: migrate, started: 10..}
+  - {service: migrate, running: 0..}

@@ -12,3 +12,4 @@ services:
     x-sim: {pull: 1s, start: 200ms, run: 1s, exit: 1}
 expect:
   - {service: broken, started: 25..}
+  - {service: broken, running: 0..}

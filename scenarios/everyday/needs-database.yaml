@@ -5,6 +5,7 @@ cluster: {managers: 1, workers: 2}
 services:
   db:
     image: postgres:16
+    volumes: ["data:/var/lib/postgresql/data"]
     deploy: {placement: {constraints: [node.hostname == w1]}}
   api:
     image: shop/api:1
@@ -16,6 +17,7 @@ services:
     image: shop/web:1
     deploy: {placement: {constraints: [node.hostname == w2]}}
     x-sim: {needs: {api: fail}}
+volumes: {data: {}}
 timeline:
   - {at: steady + 5s, crash: w1, for: 60s}
 expect:

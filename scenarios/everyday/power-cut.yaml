@@ -4,8 +4,13 @@
 cluster: {managers: 3, workers: 2}
 depends_on: needs
 services:
-  db: {image: "postgres:16", x-sim: {listen: 12s}}
+  db:
+    image: postgres:16
+    volumes: ["data:/var/lib/postgresql/data"]
+    deploy: {placement: {constraints: [node.hostname == w1]}}
+    x-sim: {listen: 12s}
   api: {image: "shop/api:1", depends_on: [db], deploy: {replicas: 2}}
+volumes: {data: {}}
 timeline:
   - {at: steady + 5s, crash: nodes, for: 60s}
 expect:

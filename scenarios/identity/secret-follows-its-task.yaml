@@ -6,7 +6,7 @@ cluster: {managers: 1, workers: 3}
 secrets:
   db_password: {file: db-password.txt}
 services:
-  db: {image: postgres:16, secrets: [db_password], deploy: {placement: {constraints: [node.role == worker]}}}
+  db: {image: db-proxy:1, secrets: [db_password], deploy: {placement: {constraints: [node.role == worker]}}}
   web: {image: nginx:1.27, deploy: {replicas: 3}}
 timeline:
   - {at: 10s, drain: node running db.1}

@@ -17,3 +17,4 @@ expect:
   - {node: m1, running: 3, within: 30s, after: change_address}
   - {node: workers, state: ready, within: 5s, after: join}
   - {node: w1, state: down, within: 8s..17s, after: stop_engine}
+  - {service: web, serving: 0..}    # the overlay network keeps the old address

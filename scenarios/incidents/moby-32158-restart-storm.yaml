@@ -11,3 +11,4 @@ services:
 expect:
   - {service: broken, started: 25..35}
   - {service: broken, tasks: 10..15, state: failed}
+  - {service: broken, running: 0..}

@@ -10,7 +10,7 @@ volumes: {data: {external: true}}
 services:
   db:
     image: postgres:16
-    volumes: [{type: cluster, source: data, target: /data}]
+    volumes: [{type: cluster, source: data, target: /var/lib/postgresql/data}]
 timeline:
   - {at: 0s, create_volume: data, driver: ebs}
   - {at: 10s, crash: node running db.1}

@@ -14,3 +14,4 @@ expect:
   - {service: agent, running: 1}
   - {event: TaskChanged, service: agent, node: w1, desired: SHUTDOWN}
   - {event: TaskChanged, service: sweep, node: w1, desired: SHUTDOWN}
+  - {service: sweep, completed: 1}

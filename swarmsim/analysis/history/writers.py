@@ -49,7 +49,7 @@ def two_writers(history: History, specs: Mapping[str, ServiceSpec]) -> list[TwoW
         if type(e) is DataMounted:
             local[e.task] = e.sources
         elif type(e) is ContainerStarted:
-            storages[e.task] = list(_storages(e, local.pop(e.task, ()), specs.get(e.service)))
+            storages[e.task] = list(dict.fromkeys(_storages(e, local.pop(e.task, ()), specs.get(e.service))))
             for storage in storages[e.task]:
                 others = writing.setdefault(storage, {})
                 if others:
