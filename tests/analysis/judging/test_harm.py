@@ -1,0 +1,283 @@
+"""Lasting harm fails a run, unless its file accepts that harm."""
+
+from __future__ import annotations
+
+import json
+from copy import deepcopy
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+import swarmsim
+from swarmsim.analysis.report.page import report_lines
+from tests.support.command import Command
+
+Keys = dict[str, Any]
+API = {"image": "api:1", "ports": ["80:80"], "deploy": {"replicas": 2, "restart_policy": {"max_attempts": 1}}}
+KILLS = [{"at": "10s", "kill": "api.1"}, {"at": "30s", "kill": "api.1"}]
+DB = {"image": "postgres:16", "volumes": ["data:/var/lib/postgresql/data"], "x-sim": {"starts_on": "w1"}}
+PINNED = {"placement": {"constraints": ["node.hostname == w1"]}}
+CRASH = {"at": "10s", "crash": "w1"}
+NEVER_RESTARTED = {"restart_policy": {"condition": "none"}}
+LOOP = {"image": "web:1", "ports": ["80:80"], "x-sim": {"run": "2s", "exit": 1}}
+WEB = {"image": "web:1", "ports": ["80:80"], "deploy": PINNED}
+UPLOADS = {"image": "gallery:4", "volumes": ["data:/srv/uploads"]}
+NO_NODE = {"image": "agent:1", "deploy": {"mode": "global", "placement": {"constraints": ["node.labels.a == b"]}}}
+
+
+def keys_of(services: Keys, *timeline: Keys, **keys: Any) -> Keys:
+    cluster = {"managers": 1, "workers": 2}
+    return {"cluster": cluster, "services": services, "volumes": {"data": {}}, "timeline": list(timeline), **keys}
+
+
+def run(services: Keys, *timeline: Keys, **keys: Any) -> swarmsim.Result:
+    return swarmsim.run(swarmsim.Scenario(**keys_of(services, *timeline, **keys)))
+
+
+def harm_of(result: swarmsim.Result) -> list[tuple[str, str]]:
+    return [(p.kind, p.service) for verdict in result.verdicts if verdict.name == "harm" for p in verdict.violations]
+
+
+def job(mode: str = "replicated-job", exit: int = 1, run: str = "3s", **deploy: Any) -> Keys:
+    deploy = {"mode": mode, "restart_policy": {"condition": "on-failure", "max_attempts": 1}, **deploy}
+    return {"migrate": {"image": "migrate:1", "deploy": deploy, "x-sim": {"run": run, "exit": exit}}}
+
+
+def blocked(port: int, **keys: Any) -> Keys:
+    return {"at": "10s", "partition": [["w1"], ["w2"], ["m1"]], "port": port, **keys}
+
+
+SLOW_STOP = DB | {"stop_grace_period": "3m", "deploy": PINNED, "x-sim": {"stop": "100s"}}
+RELEASE = {"at": "10s", "update": "db", "image": "postgres:16.6"}
+HARMFUL = {
+    "attempts used up": ("too-few-replicas", keys_of({"api": API}, *KILLS)),
+    "no node": ("too-few-replicas", keys_of({"agent": NO_NODE})),
+    "crash loop": ("crash-loop", keys_of({"web": LOOP})),
+    "slow crash loop": ("crash-loop", keys_of({"web": LOOP | {"x-sim": {"run": "9m", "exit": 1}}})),
+    "failed job": ("too-few-completions", keys_of(job())),
+    "lost global job": ("too-few-completions", keys_of(job("global-job", 0, "30s"), CRASH | {"for": "1m"})),
+    "blocked overlay": ("unreachable", keys_of({"web": WEB}, blocked(4789))),
+    "blocked gossip": ("unreachable", keys_of({"web": WEB}, blocked(7946))),
+    "moved database": ("started-without-data", keys_of({"db": DB}, CRASH)),
+    "no volume": ("started-without-data", keys_of({"db": {"image": "postgres:16"}}, {"at": "10s", "kill": "db"})),
+    "slow stop": ("two-writers", keys_of({"db": SLOW_STOP}, RELEASE)),
+    "start-first": (
+        "two-writers",
+        keys_of({"db": DB | {"deploy": PINNED | {"update_config": {"order": "start-first"}}}}, RELEASE),
+    ),
+    "scaled database": ("split-data", keys_of({"db": DB}, {"at": "10s", "scale": "db", "replicas": 2})),
+    "shared volume": ("split-data", keys_of({"site": UPLOADS, "thumbnails": UPLOADS})),
+}
+
+
+@pytest.mark.parametrize("gossip", [True, False])
+@pytest.mark.parametrize("case", HARMFUL)
+def test_lasting_harm_fails_until_the_printed_line_is_added(case: str, gossip: bool) -> None:
+    kind, keys = deepcopy(HARMFUL[case])
+
+    result = swarmsim.run(swarmsim.Scenario(**keys), gossip=gossip)
+
+    [(found, service)] = harm_of(result)
+    assert (result.exit_code, found) == (1, kind)
+    line = yaml.safe_load(result.verdicts[-1].explanation.remarks[-1])
+    if isinstance(line, list):
+        keys["expect"] = line
+    else:
+        spec = keys["services"][service]
+        keys["services"][service] = spec | {"x-sim": spec.get("x-sim", {}) | line["x-sim"]}
+    assert swarmsim.run(swarmsim.Scenario(**keys), gossip=gossip).passed
+
+
+@pytest.mark.parametrize("case", HARMFUL)
+def test_a_waiver_accepts_all_harm_except_to_data_and_invariants_accept_all(case: str) -> None:
+    kind, keys = HARMFUL[case]
+
+    waived = swarmsim.run(swarmsim.Scenario(**keys, expect=[{"convergence": "waived"}]))
+
+    assert waived.passed == (kind not in ("started-without-data", "two-writers", "split-data"))
+    assert not harm_of(swarmsim.run(swarmsim.Scenario(**keys, checks="invariants")))
+
+
+def test_a_missing_replica_is_stated_in_its_verdict_and_the_last_line_only() -> None:
+    lines = [line.text for line in report_lines(run({"api": API}, *KILLS))]
+
+    assert lines[-1] == "FAIL: api ends with 1 of 2 replicas, as `max_attempts: 1` is used up · exit 1"
+    assert sum("1 of 2 replicas" in line for line in lines) == 2
+    assert "   = - {service: api, running: 1..}" in lines
+
+
+@pytest.mark.parametrize(
+    ("expect", "is_harm"),
+    [
+        ({"service": "api", "running": 1}, False),
+        ({"service": "api", "running": "1..", "from": "steady"}, False),
+        ({"service": "api", "running": 2}, False),  # it fails instead
+        ({"service": "api", "restored_within": "10s"}, False),
+        ({"convergence": "waived", "services": ["api"]}, False),
+        ({"convergence": "waived", "services": ["web"]}, True),
+        ({"service": "web", "running": 1}, True),
+        ({"service": "api", "running": 2, "at": "25s"}, True),
+        ({"service": "api", "running": 0, "at": "25s"}, True),  # it fails, but for something else
+        ({"service": "api", "running": "1..", "from": "steady", "until": "25s"}, True),
+        ({"service": "api", "running": "..2"}, True),
+        ({"service": "api", "running": "0..", "per": "node"}, True),
+        ({"service": "api", "running": "0..", "nodes": "w1"}, True),
+        ({"service": "api", "starts_without_data": "0.."}, True),
+    ],
+)
+def test_only_a_limit_on_the_last_number_of_replicas_accepts_or_reports_too_few(expect: Keys, is_harm: bool) -> None:
+    result = run({"api": API, "web": {"image": "web:1"}}, *KILLS, expect=[expect])
+
+    assert harm_of(result) == ([("too-few-replicas", "api")] if is_harm else [])
+
+
+@pytest.mark.parametrize(
+    ("name", "x_sim", "is_harm"),
+    [("init", {"run": "1s"}, False), ("init", {}, False), ("init", {"run": "1s", "exit": 1}, True), ("web", {}, True)],
+)
+def test_a_one_off_task_that_has_finished_is_not_missing(name: str, x_sim: Keys, is_harm: bool) -> None:
+    service = {"image": "tool:1", "deploy": NEVER_RESTARTED, "x-sim": {"starts_on": "w1", **x_sim}}
+
+    assert harm_of(run({name: service}, CRASH)) == ([("too-few-replicas", name)] if is_harm else [])
+
+
+def test_a_server_that_has_exited_with_code_0_for_good_is_missing() -> None:
+    service = {"image": "worker:1", "deploy": {"restart_policy": {"condition": "on-failure"}}}
+
+    assert harm_of(run({"worker": service}, {"at": "10s", "exit": "worker"})) == [("too-few-replicas", "worker")]
+
+
+def test_a_global_service_needs_no_replica_on_a_node_that_is_down_unless_it_has_no_other() -> None:
+    agent = {"image": "agent:1", "deploy": {"mode": "global"}}
+
+    assert run({"agent": agent}, CRASH).passed
+    assert not run({"agent": agent | {"deploy": agent["deploy"] | PINNED}}, CRASH).passed
+
+
+@pytest.mark.parametrize("duration", range(58, 66))
+@pytest.mark.parametrize(("exit", "state"), [(0, "PASS"), (1, "FAIL")])
+def test_a_loop_is_judged_by_its_exit_code_and_not_by_the_last_instant(exit: int, state: str, duration: int) -> None:
+    assert run({"web": LOOP | {"x-sim": {"run": "2s", "exit": exit}}}, duration=f"{duration}s").state == state
+
+
+@pytest.mark.parametrize(("run_time", "state"), [("5m", "UNKNOWN"), ("11m", "PASS")])
+def test_a_duration_that_cuts_off_the_first_crash_decides_nothing(run_time: str, state: str) -> None:
+    assert run({"web": LOOP | {"x-sim": {"run": run_time, "exit": 1}}}, duration="1m").state == state
+
+
+@pytest.mark.parametrize("gossip", [True, False])
+@pytest.mark.parametrize(
+    ("keys", "state"),
+    [({}, "PASS"), ({"checks": "all"}, "PASS"), ({"duration": "8m"}, "PASS"), ({"duration": "85s"}, "UNKNOWN")],
+)
+def test_routes_that_gossip_restores_are_no_harm_unless_the_run_ends_first(keys: Keys, state: str, gossip: bool) -> None:
+    scenario = swarmsim.Scenario(**keys_of({"web": WEB}, blocked(7946, **{"for": "40s"}), **keys))
+
+    assert swarmsim.run(scenario, gossip=gossip).state == state
+
+
+@pytest.mark.parametrize(
+    ("limit", "state", "is_harm"),
+    [
+        ({"starts_without_data": 0}, "FAIL", False),
+        ({"starts_without_data": 1}, "PASS", False),
+        ({"starts_without_data": 0, "until": "10s"}, "FAIL", True),
+        ({"restored_within": "60s"}, "FAIL", True),
+    ],
+)
+def test_a_start_without_data_can_be_expected(limit: Keys, state: str, is_harm: bool) -> None:
+    result = run({"db": DB}, CRASH, expect=[{"service": "db", **limit}])
+
+    assert (result.state, result.starts_without_data["db"]) == (state, 1)
+    assert harm_of(result) == ([("started-without-data", "db")] if is_harm else [])
+
+
+def test_a_database_that_restarts_on_its_node_keeps_its_data() -> None:
+    result = run({"db": DB | {"deploy": PINNED}}, CRASH | {"for": "30s"})
+
+    assert result.passed
+    assert not result.starts_without_data
+
+
+def test_data_that_only_may_matter_is_no_harm() -> None:
+    result = run({"app": {"image": "app:1", "volumes": ["/srv/app:/opt/x"], "x-sim": {"starts_on": "w1"}}}, CRASH)
+
+    assert (result.state, result.starts_without_data["app"]) == ("PASS", 1)
+
+
+def test_lost_requests_pass_without_a_limit() -> None:
+    client = {"at": "8s", "request": "api", "rate": "5/s", "for": "20s"}
+
+    result = run({"api": API}, client, {"at": "10s", "kill": "api"})
+
+    assert result.passed
+    assert not result.unused
+
+
+@pytest.mark.parametrize(("first", "second", "is_harm"), [(0, 1, True), (1, 0, False), (0, 0, False)])
+def test_only_the_last_iteration_of_a_job_can_be_harm(first: int, second: int, is_harm: bool) -> None:
+    update = {"at": "40s", "update": "migrate", "image": "migrate:2", "x-sim": {"exit": second}}
+
+    assert bool(harm_of(run(job(exit=first), update))) == is_harm
+
+
+@pytest.mark.parametrize(("limit", "is_harm"), [(0, False), (1, False), ("0..", False), ("..1", True)])
+def test_a_file_can_accept_or_report_a_failed_job(limit: int | str, is_harm: bool) -> None:
+    assert bool(harm_of(run(job(), expect=[{"service": "migrate", "completed": limit}]))) == is_harm
+
+
+@pytest.mark.parametrize("keys", [{}, {"duration": "95s"}, {"duration": "100s"}, {"duration": "105s"}])
+@pytest.mark.parametrize("ports", [[], ["80:80"]])
+def test_a_release_that_keeps_exiting_with_0_fails_whenever_the_run_ends(ports: list[str], keys: Keys) -> None:
+    update = {"at": "10s", "update": "web", "image": "web:2", "x-sim": {"run": "20s", "exit": 0}}
+
+    result = run({"web": {"image": "web:1", "ports": ports}}, update, **keys)
+
+    assert [violation.kind for violation in result.violations] == ["release-crashes"]
+
+
+def test_a_release_may_exit_with_0_if_no_version_kept_running() -> None:
+    update = {"at": "10s", "update": "web", "image": "web:2", "x-sim": {"run": "20s"}}
+
+    assert run({"web": {"image": "web:1", "x-sim": {"run": "30s"}}}, update, duration="100s").passed
+
+
+def test_harm_reaches_every_output(command: Command) -> None:
+    Path("db.yaml").write_text(json.dumps(keys_of({"db": DB}, CRASH)), encoding="utf-8")
+    harm = "db started without its data"
+
+    quiet = command("run db.yaml -q --out= --json run.json --junit run.xml")
+    tested = command("test db.yaml -q --seeds 1")
+
+    assert (quiet.code, tested.code) == (1, 1)
+    assert quiet.out.splitlines()[-1].count(harm) == 1
+    assert all(harm in text for text in (tested.text, Path("run.xml").read_text(), Path("run.json").read_text()))
+
+
+@pytest.mark.parametrize(
+    ("services", "cause"), [({"agent": NO_NODE}, "no-start"), ({"site": UPLOADS, "worker": UPLOADS}, "split-data")]
+)
+def test_harm_that_rests_on_made_up_nodes_is_unknown(services: Keys, cause: str, tmp_path: Path) -> None:
+    file = tmp_path / "stack.yml"
+    services = {name: spec | {"deploy": spec.get("deploy", {})} for name, spec in services.items()}
+    if "agent" in services:  # no node can be made up for these
+        services["agent"]["deploy"] = {"mode": "global", "placement": {"constraints": ["node.role == nothing"]}}
+    file.write_text(json.dumps({"services": services, "volumes": {"data": {}}}), encoding="utf-8")
+
+    guessed, given = swarmsim.run(swarmsim.load(file)), swarmsim.run(swarmsim.load(file, managers=1, workers=2))
+
+    assert (guessed.state, given.state) == ("UNKNOWN", "FAIL")
+    assert "--managers and --workers" in guessed.verdicts[-1].seen
+    assert given.verdicts[-1].explanation.remarks[-1] == f"x-sim: {{accept: {cause}}}"
+    accepting = {name: spec | {"x-sim": {"accept": cause}} for name, spec in services.items()}
+    file.write_text(json.dumps({"services": accepting, "volumes": {"data": {}}}), encoding="utf-8")
+    assert swarmsim.run(swarmsim.load(file)).passed
+
+
+def test_a_limitation_is_a_caveat_and_so_fails_only_a_strict_run() -> None:
+    lenient, strict = (swarmsim.run("update-paused", strict=is_strict) for is_strict in (False, True))
+
+    assert (lenient.state, strict.state) == ("PASS", "FAIL")
+    assert "1 caveat" in report_lines(lenient)[-1].text
