@@ -38,12 +38,11 @@ if TYPE_CHECKING:
     from .analysis.report.page import story
     from .errors import ScenarioError, SwarmsimError
     from .runner.interactive import Cluster
-    from .runner.live import Simulation
     from .runner.result import Result
     from .scenario.loader import Scenario
     from .scenario.run_spec import load
     from .tools.explore.shrink import shrink
-    from .tools.judged_run import run
+    from .tools.judged_run import Simulation, run
     from .tools.suite.crash_points import crash_points
     from .tools.sweep.grid import run_grid
     from .tools.sweep.measure import Measure, Span
@@ -61,7 +60,7 @@ _DEFINED_IN = {
     "Result": "runner.result",
     "Scenario": "scenario.loader",
     "ScenarioError": "errors",
-    "Simulation": "runner.live",
+    "Simulation": "tools.judged_run",
     "Span": "tools.sweep.measure",
     "SwarmsimError": "errors",
     "crash_points": "tools.suite.crash_points",

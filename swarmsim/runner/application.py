@@ -35,11 +35,13 @@ def describe_application(result: RunResult, specs: WrittenSpecs) -> Application:
     quorums: dict[str, tuple[int, int]] = {}
     stores: list[PathStep] = []
     guessed_needs: dict[str, str] = {}
+    needs: dict[str, list[set[str]]] = {}  # by service: the services on its path in each stack file
     for version in versions(scenario):
         known = RequestPaths(version)
         for name in filter(services.__contains__, version.services):
             steps = dict.fromkeys((*known.in_front(name), PathStep((name,)), *known.behind(name)))
             paths[name] = paths[name]._replace(steps=tuple(steps), guessed=known.guessed(name))
+            needs.setdefault(name, []).append(set(paths[name].services))
             guessed_needs[name] = known.guessed_needs.get(name, "")
             if len(group := roles(version)[name].group) == 1:
                 size = max(services[name].desired.values)
@@ -78,6 +80,7 @@ def describe_application(result: RunResult, specs: WrittenSpecs) -> Application:
         unsafe_data=dict(_unsafe_data(scenario)) if is_long(result.history) else {},
         addresses=_addresses(result, specs, entry_points.values()),
         guessed_needs={name: value for name, value in guessed_needs.items() if value},
+        changing_needs={name: sorted(set().union(*sets) - sets[0].intersection(*sets)) for name, sets in needs.items()},
     )
 
 

@@ -9,10 +9,12 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import SupportsIndex
 
 from swarmsim._compat import accepts_old_names
 from swarmsim.analysis.checks.warnings import FAULT, TARGET
+from swarmsim.runner import live
 from swarmsim.runner import run as runner
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.result import Result
@@ -22,13 +24,24 @@ from swarmsim.scenario.options.seeds import read_seed
 from swarmsim.trace.recorder import Recorded
 
 
-def judged(result: Result, strict: bool = False) -> Result:
-    """Return a finished run with the judges that `strict` and the options of its scenario ask for."""
-    if result.scenario.origin.overrides.failure:
+def judged(result: Result, strict: bool = False, source: Scenario | None = None) -> Result:
+    """Return a finished run with the judges that `strict` and the options of its scenario, or of `source`, ask for."""
+    for failure in (source or result.scenario).origin.overrides.failure:
         from swarmsim.advice.survive.runs import verdicts_of_survive
 
-        result = replace(result, further_judge=verdicts_of_survive)
+        result = replace(result, further_judge=partial(verdicts_of_survive, failure))
     return replace(result, strict=True) if strict else result
+
+
+class Simulation(live.Simulation):
+    __doc__ = live.Simulation.__doc__
+
+    def run_to_end(self, until: Callable[[Recorded], bool] | None = None) -> Result:
+        return judged(super().run_to_end(until))
+
+    def result(self, file: str = "Scenario") -> Result:
+        """Return the result of the run as if it ended now. Its trace is a copy, but its cluster is the live object."""
+        return judged(super().result(file), source=self.scenario)  # an exported scenario has no options
 
 
 @accepts_old_names

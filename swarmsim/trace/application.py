@@ -74,6 +74,7 @@ class Application(NamedTuple):
     stores: tuple[str, ...] = ()  # the databases and caches
     standbys: tuple[str, ...] = ()  # the stores that only copy from another
     all_starts_without_data: Mapping[str, list[Micros]] = {}  # by service, however little the data matters
+    changing_needs: Mapping[str, list[str]] = {}  # by service: what is on its path in only some of the stack files
 
     def with_unnamed_stores(self, path: RequestPath) -> RequestPath:
         """Add the stores that the path may need. A store's own port needs no other store."""

@@ -32,14 +32,12 @@ RUNS = """\
 - **Explanations** can describe a long wait by one of its moments.
   They can name the fault that began an outage, and leave out a later one that made it last.
   If `recover` brings back only some nodes of a fault, a cause still gives the length of the whole fault.
-- **`test --mutate`** may report that a count with `until` a moment cannot fail, although it can.
 - **Runbooks.** `shrink` does not remove a runbook's nodes.
-- **Failure rates.** A failure just before `duration` can make a deadline UNKNOWN. Baselines and `diff` ignore uptime.
+- **Failure rates.** A failure just before `duration` can make a deadline UNKNOWN. `diff` ignores uptime.
   A repair that is open at `duration` ends there, so its later effects, such as an expired certificate, are not judged.
-  An entry point has the dependencies of the last stack file that defines it, and a port in host mode counts as up
-  after its task has moved to another node. If two faults would each keep a service down, only one gets the time.
-  With `stop_at`, a script or a controller, an uptime is judged up to the end of the run, even without `duration`.
-- **`--failure`.** `serve`, `play` and `Simulation` do not apply the check `survives`."""
+  The reported uptime of an entry point has the dependencies of the last stack file that defines it, and counts a port
+  in host mode as up after its task has moved to another node. An expectation that depends on either is UNKNOWN.
+  If two faults would each keep a service down, only one gets the time."""
 
 PROGRAMS = """\
 - **Crash points.** Some points of the example `scale-down-keeps-removed-task` leave the service down, and are reported

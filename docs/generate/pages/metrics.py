@@ -149,7 +149,7 @@ def page() -> Iterator[str]:
         [
             (
                 "[`test --baseline`](../ci.md#keep-recovery-times)",
-                "the highest `recovery` of all seeds",
+                "the highest `recovery` of all seeds, and in long runs the time down at the lowest uptime",
                 f"both `--tolerance` and {MIN_INCREASE:g} s",
             ),
             (

@@ -86,9 +86,8 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
         trial.reasons = not_fired
 
 
-def verdicts_of_survive(result: Result) -> list[Verdict]:
+def verdicts_of_survive(failure: str, result: Result) -> list[Verdict]:
     """Return a failed check if the stricter `survive` would fail this run of a scenario with `--failure`."""
-    [failure] = result.scenario.origin.overrides.failure
     trial = Trial(RunSpec(result.scenario.file), result.seed, failure=failure)
     judge(trial, result, Policy(all_kinds_decide=True))
     if not trial.failing:

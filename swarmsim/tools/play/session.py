@@ -46,6 +46,7 @@ from swarmsim.scenario.options.settings import merged
 from swarmsim.scenario.portable import without_secrets
 from swarmsim.swarm.ablation import RULES
 from swarmsim.swarm.raft.ablation import RULES as RAFT_RULES
+from swarmsim.tools import judged_run
 from .viewer import MAX_ROWS, Answer, Request, Viewer, action_of, active_fault, required
 
 MINUTE: Micros = 60_000_000
@@ -196,7 +197,7 @@ class Session(Viewer):
         self._show(simulation, recording)
 
     def _create_simulation(self, scenario: Scenario) -> tuple[Simulation, Recording]:
-        simulation = Simulation(scenario, self.seed)
+        simulation = judged_run.Simulation(scenario, self.seed)
         return simulation, Recording(simulation.cluster, MAX_ROWS)
 
     def _start_action(self, simulation: Simulation, action: Mapping[str, Any]) -> str:

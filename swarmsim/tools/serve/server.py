@@ -16,10 +16,10 @@ from starlette.routing import Router
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.loopback import HOST
-from swarmsim.runner.live import Simulation
 from swarmsim.runner.replay import adjust_session
 from swarmsim.scenario.loader import Scenario
 from swarmsim.signals import TERMINATION_SIGNALS, postponing
+from swarmsim.tools.judged_run import Simulation
 from swarmsim.trace.events import EngineStarting, HostCrashed, HostStarted
 from swarmsim.trace.recorder import Recorded
 from .control import Control

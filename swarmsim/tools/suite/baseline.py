@@ -15,6 +15,8 @@ Older releases measured differently, and a file is compared using the method tha
   stored with its time so far, as if it had recovered.
 - Files not listed under `vacant nodes`: the outage of a global service ended when its node was marked DOWN.
 
+A long run also stores its lowest uptime, and fails if the share of the time down grows by more than the tolerance.
+
 A time that has fallen to less than half gets a warning, because the fault may no longer hit the service. If the service
 has no outage at all any more, a strict run fails.
 """
@@ -28,6 +30,7 @@ from math import inf
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from swarmsim.analysis.history.uptime import format_uptime
 from swarmsim.errors import SwarmsimError, relative_path
 from swarmsim.files import encoding_of, read_bytes
 from swarmsim.text import describe_value, format_length
@@ -66,6 +69,7 @@ class Baseline:
     with_vacant_nodes: list[str] = field(default_factory=list)  # the files listed under `vacant nodes`
     never_recovered: dict[str, set[str]] = field(default_factory=dict)  # by file: the services that did not recover
     releases: dict[str, str] = field(default_factory=dict)  # by file: the release that measured it, if it is another
+    uptimes: dict[str, float] = field(default_factory=dict)  # by file with long runs: the lowest one, in percent
 
     def judge(self, report: FileReport, tolerance: float, run_seeds: RunSeeds) -> list[str]:
         """Fail the report if a service was under-replicated for longer than in the baseline.
@@ -100,6 +104,11 @@ class Baseline:
                     regressions[service] = Regression(0, text, run)
                 else:
                     warnings.append(text)
+        if lower := self._lower_uptime(file, report.runs, tolerance):
+            if file in self.releases:  # its seeds gave other failures
+                warnings.append(f"{lower.text}, which another release saved; renew it with --update-baseline")
+            else:
+                regressions[""] = lower
         if regressions:
             worst = max(regressions.values(), key=lambda regression: regression.increase).run
             worst.state, worst.reasons = "FAIL", [regression.text for regression in regressions.values()]
@@ -136,6 +145,16 @@ class Baseline:
                 text = f"{service}: under-replicated for {_length(new)} with seed {run.seed}"
                 regressions[service] = Regression(new - old, f"{text}; {_length(old)} in {self.path}", run)
         return regressions
+
+    def _lower_uptime(self, file: str, runs: Sequence[SuiteRun], tolerance: float) -> Regression | None:
+        if file not in self.uptimes:
+            return None
+        old, (new, run) = self.uptimes[file], _lowest_uptime(runs)
+        increase = (old - new) / 100 * run.ended_at / 1e6
+        if 100 - new <= (100 - old) * (1 + tolerance) or increase <= MIN_INCREASE:
+            return None
+        text = f"the lowest uptime is {format_uptime(new)} with seed {run.seed}; {format_uptime(old)} in {self.path}"
+        return Regression(increase, text, run)
 
     def _gives_old_time(self, file: str, service: str, runs: Sequence[SuiteRun], tolerance: float) -> bool:
         """Return whether these runs have about the baseline's time. A much shorter one means that a fault missed."""
@@ -192,6 +211,9 @@ class Baseline:
                 self.with_interrupted_starts.append(file)
                 self.with_vacant_nodes.append(file)
                 self.releases.pop(file, None)
+                self.uptimes.pop(file, None)
+                if any(run.lowest_uptime for run in report.runs):
+                    self.uptimes[file], _ = _lowest_uptime(report.runs)
 
     def text(self) -> str:
         by_file: dict[str, dict[str, float | str]] = {}
@@ -213,6 +235,8 @@ class Baseline:
             keys["until the run ended"] = until_end
         if earlier := {file: self.releases[file] for file in by_file if file in self.releases}:
             keys["earlier releases"] = earlier
+        if uptimes := {file: self.uptimes[file] for file in by_file if file in self.uptimes}:
+            keys["lowest uptime"] = uptimes
         keys |= {KIND_KEY: "baseline", VERSION_KEY: __version__}
         return json.dumps(keys, indent=2, ensure_ascii=False) + "\n"
 
@@ -241,6 +265,11 @@ def longest_outages(runs: Sequence[SuiteRun], method: str = "outages") -> dict[s
             if service not in worst or seconds > worst[service][0]:
                 worst[service] = (seconds, run)
     return worst
+
+
+def _lowest_uptime(runs: Sequence[SuiteRun]) -> tuple[float, SuiteRun]:
+    percents = ((run.lowest_uptime[0] if run.lowest_uptime else 100, run) for run in runs)
+    return min(percents, key=lambda pair: pair[0])
 
 
 def not_recovered(runs: Sequence[SuiteRun], method: str = "not_recovered") -> dict[str, SuiteRun]:
@@ -285,6 +314,9 @@ def read_baseline(path: str) -> Baseline | None:
     as_downtime, with_starts, with_vacancies = (files if isinstance(files, list) else [] for files in lists)
     earlier = dict(_items(keys.get("earlier releases", {}), f"{path}: `earlier releases`"))
     releases = {file: str(earlier.get(file, keys.get(VERSION_KEY, ""))) for file in by_file}
+    uptimes = dict(_items(keys.get("lowest uptime", {}), f"{path}: `lowest uptime`"))
+    if not all(isinstance(percent, int | float) and 0 <= percent <= 100 for percent in uptimes.values()):
+        raise SwarmsimError(f"{path}: `lowest uptime` has a value that is not a percentage; {_ADVICE_DELETE}")
     return Baseline(
         path,
         seeds=str(keys.get("seeds") or ""),
@@ -294,6 +326,7 @@ def read_baseline(path: str) -> Baseline | None:
         with_vacant_nodes=with_vacancies,
         never_recovered=never,
         releases={file: release for file, release in releases.items() if release != __version__},
+        uptimes=uptimes,
     )
 
 

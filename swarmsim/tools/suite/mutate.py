@@ -8,6 +8,7 @@ Each mutant costs up to one more run per file and seed. A file fails only if an 
 from __future__ import annotations
 
 from collections.abc import Generator
+from dataclasses import replace
 from typing import Any
 
 from swarmsim.analysis.checks import FAIL
@@ -16,6 +17,8 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.runner.description import needs_gossip
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import Result
+from swarmsim.scenario.language.expectation import Expectation
+from swarmsim.scenario.loader import Scenario
 from swarmsim.trace.events import RunEnded
 from .mutants import MUTANTS, Mutant
 
@@ -49,10 +52,17 @@ def _failed_checks(mutant: Mutant, original: Result) -> set[str]:
         return set()
     if broken is None:
         return set()
+    broken = broken.copy_with(expect=[_without_moment(e, broken) for e in broken.expect])
     simulation = Simulation(broken, original.seed, live=False, gossip=needs_gossip(broken))
     simulation.cluster.env.process(_end_after(MIN_EVENTS + EVENT_FACTOR * original.sim_events, simulation))
     result = simulation.run_to_end(until=lambda recorded: isinstance(recorded.event, RunEnded))
     return {verdict.name for verdict in result.standard_verdicts if verdict.state is FAIL}
+
+
+def _without_moment(e: Expectation, scenario: Scenario) -> Expectation:
+    """A count `until` a moment states an order, which no mutant changes. So it is tested if the events can happen."""
+    moments = {entry.label for entry in scenario.timeline if entry.when is not None}
+    return replace(e, until=None) if e.kind and e.kind.is_counter and e.until and e.until.entry in moments else e
 
 
 def _end_after(events: int, simulation: Simulation) -> Generator[Any, Any, None]:

@@ -12,6 +12,7 @@ from hypothesis import assume, example, given, settings
 from hypothesis import strategies as st
 from ruamel.yaml import YAML
 
+import swarmsim
 from swarmsim.cli import app
 from swarmsim.runner.run import run
 from swarmsim.scenario.run_spec import RunSpec
@@ -359,3 +360,13 @@ def test_run_fails_for_a_failure_case_if_survive_does(
 
     assert code == out.code == (service is not STATELESS)
     assert (f"survives {failure}" in capfd.readouterr().out) == bool(code)
+
+
+@pytest.mark.parametrize(("image", "fails"), [("postgres:16", True), ("web:1", False)])
+def test_a_live_simulation_judges_its_failure_case(image: str, fails: bool, tmp_path: Path) -> None:
+    (tmp_path / "site.yml").write_text(f"services: {{app: {{image: '{image}'}}}}")
+    simulation = swarmsim.Simulation(swarmsim.load(tmp_path / "site.yml", managers=1, workers=0, failure="update"))
+
+    simulation.advance(600_000_000)
+
+    assert ("survives update" in [verdict.name for verdict in simulation.result().verdicts]) == fails

@@ -22,12 +22,12 @@ def test_an_ordinary_step_is_not_an_engine_api_request() -> None:
     assert not entry.is_request
 
 
-@pytest.mark.parametrize("key", ["duration", "stop_at"])
-def test_only_uptime_lasts_until_the_planned_end(key: str) -> None:
+@pytest.mark.parametrize(("key", "until"), [("duration", us(100)), ("stop_at", None)])
+def test_only_uptime_lasts_until_the_planned_end(key: str, until: int | None) -> None:
     [uptime] = binding_of(WebStory(), "uptime: 99%", **{key: "100s"}).expectations()
     [count] = binding_of(WebStory(), "leader_changes: 0", **{key: "100s"}).expectations()
 
-    assert (uptime.until, count.until) == (us(100), None)
+    assert (uptime.until, count.until) == (until, None)
 
 
 def test_outages_count_from_the_beginning_of_the_entry_whose_end_starts_the_limit() -> None:

@@ -85,7 +85,7 @@ def test_a_service_that_never_ran_has_no_uptime(deploy: Data) -> None:
         [{"kill": "db", "mtbf": "3000d"}],
         [{"at": "1h", "scale": "db", "replicas": 0}],
         [{"at": "20h", "create": "db"}],
-        [{"at": "1m", "update": "db", "x-sim": {"run": "1m"}, "deploy": {"restart_policy": {"condition": "none"}}}],
+        [{"at": "1m", "update": "db", "x-sim": {"run": "1m"}, "deploy": {"restart_policy": {"delay": "48h"}}}],
     ],
     ids=["no fault", "none drawn", "turned off", "created late", "finished"],
 )

@@ -85,3 +85,11 @@ def test_a_mutant_does_not_change_the_original_scenario() -> None:
         mutant(scenario)
 
     assert swarmsim.run(scenario).digest == before
+
+
+@pytest.mark.parametrize(("event", "code"), [("PeerDeclaredDead", 0), ("OutOfMemory", 1)])
+def test_an_order_of_events_is_tested_if_the_later_event_can_happen(event: str, code: int, tmp_path: Path) -> None:
+    scenario = keys("w1", {"event": event, "count": 0, "until": "suspected"})
+    scenario["timeline"].append({"name": "suspected", "when": {"event": "PeerSuspected", "peer": "w1"}})
+
+    assert main(["test", write(tmp_path / "a.yaml", scenario), "--mutate", "-j", "1"]) == code

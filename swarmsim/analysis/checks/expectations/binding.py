@@ -37,6 +37,9 @@ class ScenarioLike(Protocol):
     keeps_standard_checks: bool
     link_overrides: tuple[Any, ...]
 
+    @property
+    def has_rates(self) -> bool: ...
+
 
 class ScenarioBinding:
     """A resolver of a scenario's names and times. Call `expectations` and `entries` only after the run."""
@@ -107,7 +110,8 @@ class ScenarioBinding:
         until = self.resolve_time(source.until, missing)
         if source.property == "uptime" and until is None:
             # A run that is stopped before its `duration` proves nothing about the rest.
-            until = self.scenario.anchors.duration or self.scenario.duration
+            # Without one, `stop_at` sets the period only for failures that are drawn at a rate.
+            until = self.scenario.anchors.duration or (self.scenario.duration if self.scenario.has_rates else None)
         if source.restored_within is not None and anchor is not None and anchor.entry:
             # Outages count from the beginning of the entry, even if the deadline counts from its end.
             from_ = self.entry_history.disturbed_since(self._label(anchor.entry))

@@ -33,6 +33,7 @@ from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.values import UNITS, Micros
 from swarmsim.text import count_of, format_rough, format_seconds, join_and
 from swarmsim.trace.application import PathStep, RequestPath
+from swarmsim.trace.events import RunEnded
 from ..uptime_summary import describe_guesses, describe_longest, describe_lost_data, describe_with_stores, name_of
 from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, State
 from .answer import Answer, Gap, Property, empty_period
@@ -114,7 +115,7 @@ class _Limit:
         return int(((self._e.until or uptime.period.until) - uptime.period.since) * self._share_down)
 
     def failed(self) -> list[Subject]:
-        return [subject for subject in self.subjects if self._state(_without_guesses(subject)) is FAIL]
+        return [subject for subject in self.subjects if self._state(_certain_part(self._history, subject)) is FAIL]
 
     def _state(self, subject: Subject, uptime: Uptime | None = None) -> State:
         uptime = uptime or self.measure(subject)
@@ -128,7 +129,8 @@ class _Limit:
         if uptime.ends_down:
             last = down_periods(self._history, subject)[-1:]
             awaits_route = any(uptime.period.until < period.until < FOREVER for period in last)
-            return UNKNOWN if awaits_route else FAIL
+            was_stopped = any(ended.event.why == "duration" for ended in self._history.trace.of(RunEnded))
+            return UNKNOWN if awaits_route or was_stopped else FAIL
         return PASS if is_met else UNKNOWN
 
     def describe(self, subject: Subject) -> str:
@@ -138,6 +140,9 @@ class _Limit:
 
     def doubts(self) -> Iterator[str]:
         """Yield the reasons why the limit, which no subject has failed, is not known to be met."""
+        for subject in self.subjects:
+            if isinstance(subject, RequestPath):
+                yield from _why_not_measurable(self._history, subject)
         for subject in (subject for subject in self.subjects if self._state(subject) is not PASS):
             if guesses := self._decisive_guesses(subject):
                 yield f"{self.describe(subject)}, but only {guesses}"
@@ -205,8 +210,24 @@ class _Limit:
         return [name for name in services if name in needed]
 
 
-def _without_guesses(subject: Subject) -> Subject:
-    return subject.without_guesses() if isinstance(subject, RequestPath) else subject
+def _certain_part(history: History, subject: Subject) -> Subject:
+    """Leave out the dependencies that are guessed, or that only some of the stack files have."""
+    if not isinstance(subject, RequestPath):
+        return subject
+    path, changing = subject.without_guesses(), history.application.changing_needs.get(subject.service, ())
+    return path._replace(steps=tuple(step for step in path.steps if set(step.services).isdisjoint(changing)))
+
+
+def _why_not_measurable(history: History, path: RequestPath) -> Iterator[str]:
+    """Yield the reasons why clients may have been without an answer for longer than the path's uptime says."""
+    for name in history.application.changing_needs.get(path.service, ()):
+        if name in history.downtime and service_down(history, name, path.needs_routes):
+            yield f"{name} was down, and {path.name} needs it in only some of the stack files"
+    for name in filter(history.services.by_name.__contains__, path.steps[0].services):
+        service = history.services.by_name[name]
+        if service.mode == "replicated" and service.event and service.event.has_host_port and not service.event.ports:
+            if len({change.node for change in service.running_changes}) > max(service.desired.values):
+                yield f"{name} moved to another node, and clients of its port in host mode may not have followed it"
 
 
 def _without_replica(history: History, period: Period, name: str) -> list[Period]:
