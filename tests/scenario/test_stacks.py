@@ -29,6 +29,8 @@ class Needs:
     pending: Mapping[str, str] = field(default_factory=dict)
 
 
+#: The services that stay down after the crash, because of `condition: none`.
+NEVER_RESTARTED = {"blog": "blog_backup", "ci": "ci_janitor"}
 NEEDS = {
     "batch": Needs(pending={"batch_train": "insufficient resources on 8 nodes"}),
     "blog": Needs({"w2": {"database": "true"}}),
@@ -95,6 +97,8 @@ def test_a_stack_survives_the_loss_of_a_worker_or_reports_its_unplaced_tasks(nam
             assert str(verdict.state) == "FAIL"
             reasons = [line for line in (verdict.seen, *verdict.details) if "PENDING" in line]
             assert all(any(service in line for service in pending) for line in reasons)
+        elif verdict.name == "harm":
+            assert [problem.service for problem in verdict.violations] == [NEVER_RESTARTED[name]]
         else:
             assert verdict.passed, f"{verdict}\n{verdict.details}"
 

@@ -65,6 +65,9 @@ def work_at_end(history: History, name: str) -> Work:
         if all(task.has_answered for task in record.tasks[-desired:]):
             return Work(Ending.FINISHED, desired, desired)
     elif is_meant_to_finish(service) or name in history.application.jobs:
+        if name in history.application.jobs:  # one with a published port is not available once it has finished
+            newest = (replica.newest.stored for replica in record.replicas.values() if replica.newest)
+            available = max(available, sum(e is not None and e.now is TaskState.COMPLETE for e in newest))
         return Work(Ending.FINISHED if available >= desired else Ending.ENDED, available, desired)
     return Work(Ending.ENDED, min(available, service.running.now), desired)
 

@@ -172,7 +172,9 @@ def test_a_duration_that_cuts_off_the_first_crash_decides_nothing(run_time: str,
     ("keys", "state"),
     [({}, "PASS"), ({"checks": "all"}, "PASS"), ({"duration": "8m"}, "PASS"), ({"duration": "85s"}, "UNKNOWN")],
 )
-def test_routes_that_gossip_restores_are_no_harm_unless_the_run_ends_first(keys: Keys, state: str, gossip: bool) -> None:
+def test_routes_that_gossip_restores_are_no_harm_unless_the_run_ends_first(
+    keys: Keys, state: str, gossip: bool
+) -> None:
     scenario = swarmsim.Scenario(**keys_of({"web": WEB}, {"at": "10s", "crash": "nodes", "for": "15s"}, **keys))
 
     assert swarmsim.run(scenario, gossip=gossip).state == state

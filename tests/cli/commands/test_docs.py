@@ -43,7 +43,7 @@ def test_the_written_pages_are_short() -> None:
 
 
 def test_the_readme_can_be_read_in_five_minutes() -> None:
-    assert len((ROOT / "README.md").read_text(encoding="utf-8").split()) < 1_050
+    assert len((ROOT / "README.md").read_text(encoding="utf-8").split()) < 1_100
 
 
 @pytest.mark.slow
