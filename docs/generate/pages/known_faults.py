@@ -24,11 +24,6 @@ ADVICE = """\
 
 RUNS = """\
 - **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.
-- **Invariants.** `history-too-long` fails a task that is not replaced under `task_history_limit: 0`.
-  `job-too-concurrent` can fire with unmodified SwarmKit if a job's task completes just while its eviction is being
-  stored. On a slow network with many changes at once, `placed-on-full-node` and `restart-too-soon` can fire too.
-- **Convergence** can fail with unmodified SwarmKit if a network runs out of addresses (`explore --seeds 931615`), or if
-  elections interrupt a joint consensus (`explore --seeds 932310`).
 - **Explanations** can describe a long wait by one of its moments.
   They can name the fault that began an outage, and leave out a later one that made it last.
   If `recover` brings back only some nodes of a fault, a cause still gives the length of the whole fault.

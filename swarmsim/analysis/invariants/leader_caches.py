@@ -17,9 +17,10 @@ from swarmsim.swarm.store import MemoryStore
 from ..checks.violation import Violation, violation
 from .fit import host_ports
 from .ingress import displaced
+from .store_view import StoreView
 
 
-def check_scheduler_cache(scheduler: Scheduler, store: MemoryStore) -> Iterator[Violation]:
+def check_scheduler_cache(scheduler: Scheduler, store: MemoryStore, view: StoreView) -> Iterator[Violation]:
     for id in sorted(scheduler.nodes.infos.keys() - store.nodes.keys()):
         yield violation("wrong-node-record", "the scheduler still counts on {node}, which was removed", node=id)
     for node in store.nodes.values():
@@ -38,7 +39,7 @@ def check_scheduler_cache(scheduler: Scheduler, store: MemoryStore) -> Iterator[
             "replicas": info.active_by_service == dict(active) and info.active == active.total(),
             "free processors": info.nano_cpus == total.nano_cpus - sum(r.nano_cpus for r in reserved),
             "free memory": info.memory_bytes == total.memory_bytes - sum(r.memory_bytes for r in reserved),
-            "host ports": info.host_ports == taken,
+            "host ports": taken - view.unchecked_ports[node.id] <= info.host_ports <= taken,
         }
         if wrong_aspects := [aspect for aspect, is_right in matches.items() if not is_right]:
             template = "the scheduler's record of the {what} of {node} differs from the store"

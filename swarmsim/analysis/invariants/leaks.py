@@ -43,8 +43,11 @@ def check_task_history(result: FinishedRun, exempt: set[str]) -> Iterator[Violat
     led_since = max((r.at for r in result.trace.of(LeadershipGained)), default=0)
     for (name, slot), count in ended_counts.items():
         service = store.services[name]
-        if all(task.created_at < max(led_since, service.updated_at) for task in store.tasks_in_slot((name, slot))):
+        tasks = list(store.tasks_in_slot((name, slot)))
+        if all(task.created_at < max(led_since, service.updated_at) for task in tasks):
             continue
+        if len(tasks) == 1:
+            continue  # a limit of 0 does not delete a task that was alive then, and was never replaced
         attempts = service.spec.task.restart.max_attempts if service.spec.task.restart else 0
         limit = attempts + 1 if attempts else store.cluster.spec.task_history_limit
         if isinstance(service.spec.mode, Replicated | Global) and 0 <= limit < count:

@@ -28,6 +28,8 @@ class StoreView:
         self.networks: dict[str, Network] = {}
         self.volumes: dict[str, Volume] = {}
         self.on_node: defaultdict[str, dict[str, Task]] = defaultdict(dict)  # the tasks from ASSIGNED to RUNNING
+        # node id -> the host ports that the scheduler may have given to two tasks; see `PlacementMonitor`
+        self.unchecked_ports: defaultdict[str, set[tuple[str, int]]] = defaultdict(set)
         self.write_index: dict[str, int] = {}  # object id -> the Raft index of its last write
         self.created: dict[str, tuple[int, Micros]] = {}  # task id -> the Raft index and the time of its creation
         self.heartbeats: list[tuple[Micros, Micros]] = []  # each configured heartbeat period, and since when

@@ -22,7 +22,7 @@ from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.trace.recorder import Recorded
 from ..verdict import Handlers, merge_handlers
 from .activity import ComponentActivity
-from .failed_attempts import FailedAttempts
+from .failed_attempts import ATTACHMENT_TIMEOUT, FailedAttempts
 from .limits import MAX_COMPONENT_WAIT, SWARMKIT_LIMITS, TimeLimits, allowed_grace, detection_time
 from .network_syncs import MAX_TASKS, NetworkSyncs
 from .retries import MAX_RETRIES, Retries
@@ -35,6 +35,7 @@ REGISTRATION_TIME: Micros = 30 * SECOND
 #: The managers wait at most this long for a task to stop (restart.go `defaultOldTaskTimeout`).
 MAX_STOP_TIME: Micros = 60 * SECOND
 ELECTION_TIMEOUTS = 12  # how many of them may pass until there is a leader
+LOST_ELECTIONS = 3  # after this many terms with an outdated candidate, assume that only one manager can win
 BASE_BOUND: Micros = 10 * SECOND
 MIN_QUIET_TIME: Micros = 1 * SECOND
 #: The backoff between a node's requests for a new certificate doubles up to this limit (ca/renewer.go).
@@ -60,6 +61,11 @@ PARTS = {
         f"{ELECTION_TIMEOUTS} × the shortest election timeout in whole seconds, or × half the longest if that is more. "
         "What is left of a `set_timer` is added",
     ),
+    "lost elections": Part(
+        f"`leader` applies, and since the last fault or command, candidates of {LOST_ELECTIONS} terms were refused for "
+        "an older log",
+        "those election timeouts again for each other manager, because the one that can win must time out first",
+    ),
     "detection": Part(
         "a fault disturbs a node's engine or links, except in a Raft-only cluster; `leave` counts too",
         f"3 × (`dispatcher_heartbeat` + {format_duration(MARGIN)}), and twice that if a manager was affected",
@@ -77,9 +83,9 @@ PARTS = {
     ),
     "kill": Part("a container is `unkillable`", f"{format_duration(KILL_TIMEOUT)}, also for each batch of an update"),
     "failed attempts": Part(
-        "a node cannot start a task that another host could",
+        "a node cannot start a task that another host could, or gets no address on the task's network",
         "the time from the last fault or command until one restart delay after the last such failure, counting five "
-        "for each slot and node",
+        f"for each slot and node. A task waits {format_duration(ATTACHMENT_TIMEOUT)} more for an address",
     ),
     "retries": Part(
         f"the tasks of a service with a `max_attempts` of at most {MAX_RETRIES} keep failing",
@@ -154,6 +160,7 @@ class ConvergenceBound:
         self._managers: frozenset[str] = frozenset()
         self.may_elect = False  # whether the start or a step can cause an election
         self._timers_until: Micros = 0  # when the last election timer that a step has set expires
+        self._lost_terms: set[int] = set()  # since the last disturbance: the terms with an outdated candidate
         self._slow_stops = SlowStops()
         self._slow_pulls = SlowPulls()
         self._attempts = FailedAttempts()
@@ -173,6 +180,7 @@ class ConvergenceBound:
             events.HostCrashed: self._on_host_crashed,
             events.EngineStarting: self._on_engine_starting,
             events.ConnectionDelayed: self._on_connection_delayed,
+            events.VoteRefused: self._on_vote_refused,
             events.StepSent: self._on_step_sent,
             events.ComponentCommand: self._on_component_command,
             events.ClientStarted: self.activity.on_client_started,
@@ -229,6 +237,10 @@ class ConvergenceBound:
         self._has_agents = True
         self.changes_role = self.changes_role or recorded.event.role is not recorded.event.desired_role
 
+    def _on_vote_refused(self, recorded: Recorded) -> None:
+        if recorded.event.rule == "older log":
+            self._lost_terms.add(recorded.event.term)
+
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
         self._restarted.add(service_of(recorded.event.name))
 
@@ -266,6 +278,7 @@ class ConvergenceBound:
     def _on_disturbance(self, recorded: Recorded) -> None:
         self.last_disturbance = recorded.at
         self._retries.on_disturbance()
+        self._lost_terms.clear()
         if self.activity.counts:
             self.activity.end_series()
         if recorded.event.entry:
@@ -388,6 +401,8 @@ class ConvergenceBound:
         if self.affects_manager or self.may_elect or (self.changes_role and self.affects_node):
             timers = max(0, self._timers_until - self.last_disturbance)
             parts.append(("leader", self._election_time + timers))
+            if len(self._lost_terms) >= LOST_ELECTIONS:
+                parts.append(("lost elections", (len(self._managers) - 1) * self._election_time))
         if self.affects_node and (self._has_agents or self.services):
             parts += [("detection", self.detection), ("registration", REGISTRATION_TIME)]
         if self.withheld_time:

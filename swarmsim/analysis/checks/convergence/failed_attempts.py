@@ -8,12 +8,15 @@ from __future__ import annotations
 
 from collections import Counter
 
+from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..verdict import Handlers
 
 MAX_ATTEMPTS = 5
+#: A task waits this long for its node to get an address (`waitNodeAttachments` in Docker's adapter.go).
+ATTACHMENT_TIMEOUT: Micros = 30_000_000
 
 
 class FailedAttempts:
@@ -26,9 +29,13 @@ class FailedAttempts:
         self._counts: dict[str, Counter[tuple[str, str]]] = {}  # by service, and then by task name and node
         self.under_way: set[str] = set()  # the names of the tasks whose last failure was such a one
         self.on_broken_nodes: set[str] = set()  # the tasks that failed on a node that fails all tasks
+        self._used_nodes: set[str] = set()
+        self._without_address: set[str] = set()  # the nodes for which a network had no address left
         self._services: dict[str, events.ServiceChanged] = {}
         self.handlers: Handlers = {
             events.NodeFailedTask: self._on_failure,
+            events.NodeNotAllocated: self._on_node_not_allocated,
+            events.TaskChanged: self._on_task_changed,
             events.ServiceChanged: self._on_service_changed,
             events.LeadershipGained: lambda recorded: self._counts.clear(),
         }
@@ -48,9 +55,28 @@ class FailedAttempts:
         if e.is_broken:
             self.on_broken_nodes.add(e.task)
         self.under_way.discard(e.name)
-        if e.can_start_elsewhere and e.service in self._services:
-            counts = self._counts.setdefault(e.service, Counter())
-            counts[e.name, e.node] += 1
-            if counts[e.name, e.node] <= MAX_ATTEMPTS:
-                self.until = max(self.until, recorded.at + self._services[e.service].restart_delay)
-                self.under_way.add(e.name)
+        if e.can_start_elsewhere and self._count_attempt(e, recorded.at):
+            self.under_way.add(e.name)
+
+    def _on_node_not_allocated(self, recorded: Recorded) -> None:
+        if self._used_nodes - {recorded.event.node, ""}:  # only a node that has had a task can have an address
+            self._without_address.add(recorded.event.node)
+            self.until = max(self.until, recorded.at + ATTACHMENT_TIMEOUT)
+
+    def _on_task_changed(self, recorded: Recorded) -> None:
+        """Count the rejection of a task whose node has no address. The next attempt may wait for one too."""
+        e: events.TaskChanged = recorded.event
+        self._used_nodes.add(e.node)
+        if e.node in self._without_address and e.now is TaskState.REJECTED and e.was is not e.now:
+            self._count_attempt(e, recorded.at + ATTACHMENT_TIMEOUT)
+
+    def _count_attempt(self, e: events.NodeFailedTask | events.TaskChanged, at: Micros) -> bool:
+        """Count a failure, and return whether it is among the first five of its slot and node."""
+        if e.service not in self._services:
+            return False
+        counts = self._counts.setdefault(e.service, Counter())
+        counts[e.name, e.node] += 1
+        if counts[e.name, e.node] > MAX_ATTEMPTS:
+            return False
+        self.until = max(self.until, at + self._services[e.service].restart_delay)
+        return True

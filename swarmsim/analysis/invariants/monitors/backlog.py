@@ -106,7 +106,7 @@ class BacklogMonitor(RunMonitor):
             self.violations += self._check_task(task, store)
         for driver in self._cluster.hosts[leader].drivers.values():
             if isinstance(driver.machine, Scheduler):
-                self.violations += check_scheduler_cache(driver.machine, store)
+                self.violations += check_scheduler_cache(driver.machine, store, self._view)
                 self.violations += check_scheduler_queue(driver.machine, store, self._view.newest)
             elif isinstance(driver.machine, Allocator):
                 self.violations += check_allocator_cache(driver.machine, store)

@@ -251,6 +251,8 @@ class OrchestrationMonitor(RunMonitor):
             or not self._faults.is_quiet(Disturbance.WRONG_CLOCK)
         ):
             return
+        if self._last_shut_down[e.service, e.slot or e.node].task != successor.old:
+            return  # an updater has shut down the slot's other task, which it may also do after the update's end
         waited = recorded.at - successor.since
         if successor.old_state > TaskState.RUNNING:
             self.reach(DELAYED, when=not successor.drained)

@@ -5,7 +5,7 @@ Everything is recomputed from the store, so that a mistake in the scheduler's ow
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator
 from typing import ClassVar
 
@@ -36,12 +36,16 @@ class PlacementMonitor(RunMonitor):
 
     def __init__(self, run: ObservedRun) -> None:
         super().__init__(run)
+        # The sets of host ports that the tasks of each service and spec version have had.
+        self._ports: defaultdict[tuple[str, int | None], set[frozenset[tuple[str, int]]]] = defaultdict(set)
         run.view.watchers[Task].append(self._on_task)
 
     def _on_task(self, old: Task | None, task: Task | None) -> None:
         if old is None or task is None or old.status.state is task.status.state:
             return
         view = self._view
+        if task.status.state is TaskState.PENDING:
+            self._ports[task.service_id, task.spec_version].add(frozenset(host_ports(task)))
         if task.status.state is not TaskState.ASSIGNED or (node := view.nodes.get(task.node_id)) is None:
             return
         seen_index = view.write_index[task.id]  # the scheduler knew the store at least up to this index
@@ -51,12 +55,24 @@ class PlacementMonitor(RunMonitor):
         self.reach(LIMITED, when=(task.spec.placement or DEFAULT_PLACEMENT).max_replicas)
         self.reach(NODE_CLOSED, when={n.spec.availability for n in view.nodes.values()} != {Availability.ACTIVE})
         template = "{name} was placed on {node}, {why}"
-        if why := why_no_room(task, node, view.on_node[node.id].values()):
+        checked = task.evolve(endpoint=None) if self._may_share_ports(task) else task
+        if why := why_no_room(checked, node, view.on_node[node.id].values()):
             self.report("placed-on-full-node", template, task, node=node.hostname, why=why)
         elif view.write_index[node.id] <= seen_index and (why := why_ineligible(task, node)):
             self.report("placed-on-unsuitable-node", template, task, node=node.hostname, why=why)
         elif reserved.generic and (why := _why_generic_is_wrong(task, node, view.on_node[node.id].values())):
             self.report("placed-on-full-node", template, task, node=node.hostname, why=why, variant="generic")
+
+    def _may_share_ports(self, task: Task) -> bool:
+        """Return whether SwarmKit's scheduler may overlook that the task's host port is in use.
+
+        A task gets the ports that its service has when it is allocated, but `scheduleTaskGroup` checks only one task of
+        each spec version. If two tasks then share a port, it counts as free once either ends (nodeinfo.go).
+        """
+        ports, unchecked = host_ports(task), self._view.unchecked_ports[task.node_id]
+        if len(self._ports[task.service_id, task.spec_version]) > 1:
+            unchecked |= ports
+        return not ports.isdisjoint(unchecked)
 
 
 def _why_generic_is_wrong(task: Task, node: Node, others: Collection[Task]) -> str:

@@ -33,6 +33,9 @@ class RestartMonitor(RunMonitor):
         super().__init__(run)
         self._created: Counter[tuple[str, int]] = Counter()  # by service and slot; slot 0 covers all nodes
         self._runs: defaultdict[tuple[str, int], dict[str, Task]] = defaultdict(dict)  # the tasks of a job's iteration
+        # The iterations in which an eviction has overwritten a completion. The restart of that task may exceed the
+        # limit, and `ReconcileService` in jobs/replicated/reconciler.go then underflows and starts all other tasks.
+        self._overwritten: set[tuple[str, int | None]] = set()
         self._leadership_ended = False  # a re-elected leader runs two job orchestrators (moby#53632)
         self.handlers = {LeadershipEnded: self._on_leadership_ended}
         self.handlers |= {RestartScheduled: self._on_restart_scheduled, RestartRefused: self._on_restart_refused}
@@ -46,6 +49,8 @@ class RestartMonitor(RunMonitor):
             return
         if old is None:
             self._created[task.service_id, task.slot] += 1
+        elif old.state is TaskState.COMPLETE and task.state is TaskState.REJECTED:
+            self._overwritten.add((task.service_id, task.job_iteration))
         if task.job_iteration is not None and not self._leadership_ended:
             run = self._runs[task.service_id, task.job_iteration]
             run[task.id] = task
@@ -63,7 +68,8 @@ class RestartMonitor(RunMonitor):
         if len(run) > job.spec.mode.total_completions:
             self.report("job-starts-too-many", "{service} has started more tasks than it needs", task)
         elif len(run) > limit and sum(other.state < TaskState.COMPLETE for other in run.values()) > limit:
-            self.report("job-too-concurrent", "{service} has more tasks at once than it allows", task)
+            if (job.id, job.job_iteration) not in self._overwritten:
+                self.report("job-too-concurrent", "{service} has more tasks at once than it allows", task)
 
     def _on_restart_scheduled(self, recorded: Recorded) -> None:
         task = self._view.shut_down.get(recorded.event.task)
