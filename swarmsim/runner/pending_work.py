@@ -17,6 +17,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.events import (
     ConnectionDelayed,
     ContainerBoots,
+    ContainerExited,
     ContainerStarted,
     HostStarted,
     NetworkSyncAwaited,
@@ -45,7 +46,7 @@ class PendingWork:
         self._cluster = cluster
         self._bound = bound
         self._long_running: set[str] = set()  # services that have had a version that never exits on its own
-        self._watched: set[tuple[str, str, Micros]] = set()  # the slot, image and `run` time of each awaited exit
+        self._watched: dict[tuple[str, str, Micros], str] = {}  # by slot, image and `run` time: the awaited task
         self._exits: dict[tuple[str, Micros], Micros] = {}  # by service and `run` time: when the last of them is due
         self.handlers: dict[type, Callable[[Recorded], None]] = {
             ServiceChanged: self._on_service_changed,
@@ -120,9 +121,18 @@ class PendingWork:
             return
         container = self._cluster.engines[e.node].containers[e.task].spec.spec.container
         run = container.behaviour.run
-        if run is not None and (e.name, container.image, run[1]) not in self._watched:
-            self._watched.add((e.name, container.image, run[1]))
+        if run is None:
+            return
+        earlier = self._watched.get((e.name, container.image, run[1]))
+        if earlier is None or (crashes_soon and self._was_replaced_early(earlier, recorded.at)):
+            self._watched[e.name, container.image, run[1]] = e.task
             self._exits[e.service, run[1]] = recorded.at + run[1]  # the longest time that it may run
+
+    def _was_replaced_early(self, task: str, at: Micros) -> bool:
+        """Return whether a disturbance has kept the task's container from exiting by itself."""
+        exits = (recorded.event for recorded in self._cluster.trace.of(ContainerExited))
+        is_in_bound = at <= self._bound.last_disturbance + self._bound.total
+        return is_in_bound and not any(e.task == task and e.why == "exited" for e in exits)
 
 
 def _keeps_crashing(spec: ServiceChanged) -> bool:

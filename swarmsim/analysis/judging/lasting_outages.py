@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from swarmsim.api.values import format_duration
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.text import count_of, format_seconds
-from swarmsim.trace.events import ContainerExited, OutOfMemory
+from swarmsim.trace.events import ContainerExited, FaultStarted, OutOfMemory
 from swarmsim.trace.routes import MAX_WAIT, Obstacle
+from ..checks import UNKNOWN
 from ..checks.expectations.cause_texts import describe_stalled_leader, shorten_error
 from ..checks.harms import Harm, HarmKind
 from ..history import History, View
 from ..history.crash_loops import MAX_LOOP_GAP
 from ..history.endings import work_at_end
+from ..history.leaderless import faults_behind
 from ..history.missing import describe_missing, shortfall
-from ..history.reasons import UNDER_WAY, Reason
+from ..history.reasons import ON_A_LOST_NODE, UNDER_WAY, Reason
 from ..history.settings import restart_limit
 from ..history.step_function import FOREVER, Period
 from ..invariants.result import FinishedRun
@@ -34,13 +36,26 @@ def lasting_outages(result: FinishedRun) -> Iterator[Harm]:
         elif service.is_job:
             harm = _failed_job(history, name)
         else:
-            harm = _missing_replicas(history, name) or _crash_loop(history, name) or _unreachable(result, name)
+            harm = _missing_replicas(result, name) or _crash_loop(history, name) or _unreachable(result, name)
             harm = harm or _awaited_crash(history, name)
         if harm is not None:
             yield harm
     if convergence_verdict(result).passed and history.entries.actions:
-        if stalled := describe_stalled_leader(history, Period(history.end, history.end + 1)):
-            yield Harm(HarmKind.NO_COMMIT, "", stalled, history.end)
+        last_instant = Period(history.end, history.end + 1)
+        if stalled := describe_stalled_leader(history, last_instant):
+            faults = (fault.seq for fault in faults_behind(history, [last_instant]))
+            doubt = _doubt_from_faults(history, faults)
+            if not (doubt and result.scenario.has_rates):
+                yield Harm(HarmKind.NO_COMMIT, "", stalled, history.end, doubt=doubt)
+
+
+def _doubt_from_faults(history: History, seqs: Iterable[int]) -> str:
+    """Return a doubt if one of these events is the start of a fault that would have ended in a longer run."""
+    for recorded in (history.trace[seq] for seq in seqs):
+        fault = recorded.event
+        if isinstance(fault, FaultStarted) and fault.duration and recorded.at + fault.duration >= history.end:
+            return f"{_CUT_OFF} the fault does; set a longer `duration`"
+    return ""
 
 
 def _without_a_node(history: History, name: str) -> Harm:
@@ -64,14 +79,18 @@ def _failed_job(history: History, name: str) -> Harm | None:
     return Harm(HarmKind.COMPLETIONS, name, fact, 0, (Cause.RESTART_POLICY,), f"completed: {work.done}..", work.done)
 
 
-def _missing_replicas(history: History, name: str) -> Harm | None:
-    """Report the replicas that nothing is restoring. A global service needs none on a node that is DOWN."""
-    if not work_at_end(history, name).is_short:
+def _missing_replicas(result: FinishedRun, name: str) -> Harm | None:
+    """Report the replicas that nothing is restoring. A global service needs none on a node that is DOWN.
+
+    While convergence is undecided, the managers may yet notice a lost node.
+    """
+    if not work_at_end(result.history, name).is_short:
         return None
-    history = history.as_desired
+    history = result.history.as_desired
+    under_way = UNDER_WAY + ON_A_LOST_NODE if convergence_verdict(result).state is UNKNOWN else UNDER_WAY
     work, missing = work_at_end(history, name), shortfall(history, name, history.end)
     statuses = [group.status for group in missing.groups] if missing else []
-    if not work.is_short or (statuses and all(status.reason in UNDER_WAY for status in statuses)):
+    if not work.is_short or (statuses and all(status.reason in under_way for status in statuses)):
         return None
     fact, causes = f"{name} ends with {work.done} of {count_of(work.needed, 'replica')}", [Cause.RESTART_POLICY]
     if not statuses:
@@ -121,13 +140,13 @@ def _unreachable(result: FinishedRun, name: str) -> Harm | None:
     status = next((group.status for group in missing.groups if group.status.obstacle), None) if missing else None
     if status is None or status.obstacle is None or not history.unreachable[name].ends_down:
         return None
-    since, doubt = history.unreachable[name].down_periods[-1].since, ""
+    since, doubt = history.unreachable[name].down_periods[-1].since, _doubt_from_faults(history, [status.event.seq])
     last_change = max([since, *(action.ended_at or action.at for action in history.entries.actions)])
     may_return = status.obstacle.awaits_gossip and status.obstacle is not Obstacle.GOSSIP_BLOCKED
     if may_return and result.scenario.duration is not None and history.end < last_change + MAX_WAIT:
-        if result.scenario.has_rates:
-            return None
         doubt = f"{_CUT_OFF} gossip can restore the routes; set a longer `duration`"
+    if doubt and result.scenario.has_rates:
+        return None
     fact = f"{name} is unreachable from {format_seconds(since)} to the end"
     fact += "" if doubt else f": {status.detail}"
     return Harm(HarmKind.UNREACHABLE, name, fact, since, (Cause.NO_ROUTE,), "serving: 0..", doubt=doubt)

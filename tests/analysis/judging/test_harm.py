@@ -283,3 +283,22 @@ def test_a_limitation_is_a_caveat_and_so_fails_only_a_strict_run() -> None:
 
     assert (lenient.state, strict.state) == ("PASS", "FAIL")
     assert "1 caveat" in report_lines(lenient)[-1].text
+
+
+@pytest.mark.parametrize("fault", [{"kill": "web"}, {"crash": "w1", "for": "5s"}])
+def test_a_run_waits_for_the_first_crash_of_a_container_that_replaces_a_killed_one(fault: Keys) -> None:
+    result = run({"web": WEB | {"x-sim": {"run": "70s", "exit": 1}}}, {"at": "10s", **fault})
+
+    assert harm_of(result) == [("crash-loop", "web")]
+
+
+def test_a_replica_on_a_node_whose_loss_is_not_noticed_yet_is_no_lasting_harm() -> None:
+    web = {"image": "web:1", "deploy": {"replicas": 3}}
+
+    assert run({"web": web}, {"at": "10s", "partition": "w1"}, duration="14s").state == "UNKNOWN"
+
+
+@pytest.mark.parametrize(("keys", "state"), [({}, "FAIL"), ({"for": "100s"}, "UNKNOWN")])
+@pytest.mark.parametrize("fault", [blocked(4789), blocked(7946), {"at": "10s", "freeze": "m1"}])
+def test_a_fault_that_is_due_to_end_after_the_run_is_no_lasting_harm(fault: Keys, keys: Keys, state: str) -> None:
+    assert run({"web": WEB}, fault | keys, duration="90s").state == state
