@@ -1,7 +1,7 @@
-"""A run that ends with harm does not pass, has an expectation about that harm, or names it in its last line.
+"""The last line of a run says that a service was down, and that of a PASS that requests were lost.
 
-The harm is found here in the trace's raw events. The expectation that a warning shows must make the run fail. The last
-line also says that a service was down. It may leave out either only for two worse things.
+It may leave out either only for two worse things. Both are found here in the trace's raw events.
+`test_lasting_harm.py` has the law on harm that fails a run.
 """
 
 from __future__ import annotations
@@ -11,21 +11,19 @@ from random import Random
 from typing import Any
 
 import pytest
-from ruamel.yaml import YAML
 
 import swarmsim
 from swarmsim.analysis.report.page import report_lines
-from swarmsim.trace.events import ContainerExited, ContainerStarted, FaultStarted
+from swarmsim.trace.events import ContainerExited, ContainerStarted
 from tests.support import nightly
 
 Data = dict[str, Any]
 NODES = ["m1", "w1", "w2", "w3"]
 CLIENT_START, CLIENT_END = 8, 98
-#: For each kind of harm, the property that limits it.
-PROPERTY = {"replicas": "running", "data": "starts_without_data", "requests": "lost", "completions": "completed"}
+LOSES_REQUESTS = 119
 #: The words with which the last line names each kind of impact, from the worst to the least.
 WORDS = ["without its data", "ends with", "was down", "lost [1-9]"]
-RANK = {"data": 0, "replicas": 1, "completions": 1, "down": 2, "requests": 3}
+RANK = {"down": 2, "requests": 3}
 
 
 def generate(seed: int) -> Data:
@@ -63,37 +61,19 @@ def generate(seed: int) -> Data:
     return data | {"timeline": timeline, "expect": expect}
 
 
-def harm_in_trace(data: Data, result: swarmsim.Result) -> set[tuple[str, str]]:
-    """Return the kind and the service of each harm that is certain."""
-    harm = set()
-    running: dict[str, ContainerStarted] = {}
-    db_nodes, api_gone_at = set(), None
-    has_client = any("request" in entry for entry in data["timeline"])
+def has_lost_requests(data: Data, result: swarmsim.Result) -> bool:
+    """Return whether api had no container for over a second while a client that no expectation is about asked it."""
+    if not any("request" in entry for entry in data["timeline"]) or any("lost" in item for item in data["expect"]):
+        return False
+    count, gone_at = 0, None
     for recorded in result.trace.of(ContainerStarted, ContainerExited):
-        event = recorded.event
-        if isinstance(event, ContainerStarted):
-            running[event.task] = event
-            db_nodes |= {event.node} if event.service == "db" else set()
-        else:
-            running.pop(event.task, None)
-        if event.service == "api":
-            if api_gone_at is not None and has_client and min(recorded.at / 1e6, CLIENT_END) - api_gone_at > 1:
-                harm.add(("requests", "api"))
-            api_gone_at = None if any(c.service == "api" for c in running.values()) else recorded.at / 1e6
-    exits = [recorded.event for recorded in result.trace.of(ContainerExited) if recorded.event.why == "exited"]
-    if "job" in data["services"] and not any(e.service == "job" and e.code == 0 for e in exits):
-        harm.add(("completions", "job"))
-    if any(e.service == "queue" for e in exits):
-        harm.add(("exits", "queue"))
-    if len(db_nodes) > 1:
-        harm.add(("data", "db"))
-    faults = (recorded.event for recorded in result.trace.of(FaultStarted))
-    cut_off = {node for fault in faults if fault.kind == "partition" and not fault.duration for node in fault.nodes}
-    desired = {"api": data["services"]["api"]["deploy"]["replicas"], "agent": len(NODES), "db": 1}
-    for name in desired.keys() & data["services"].keys():
-        if len({c.name for c in running.values() if c.service == name and c.node not in cut_off}) < desired[name]:
-            harm.add(("replicas", name))
-    return harm
+        if recorded.event.service != "api":
+            continue
+        if gone_at is not None and min(recorded.at / 1e6, CLIENT_END) - gone_at > 1:
+            return True
+        count += 1 if isinstance(recorded.event, ContainerStarted) else -1
+        gone_at = None if count else recorded.at / 1e6
+    return False
 
 
 def was_down(result: swarmsim.Result) -> bool:
@@ -118,30 +98,22 @@ def is_named(kind: str, last_line: str) -> bool:
     return named[RANK[kind]] or sum(named[: RANK[kind]]) >= 2
 
 
-@pytest.mark.parametrize("seed", nightly.first(12, range(20, 320)))
-def test_a_pass_hides_no_harm(seed: int) -> None:
+@pytest.mark.parametrize("seed", [LOSES_REQUESTS, *nightly.first(12, range(20, 320))])
+def test_the_last_line_hides_no_temporary_harm(seed: int) -> None:
     data = generate(seed)
     result = swarmsim.run(swarmsim.Scenario(**data))
-    lines = [line.text for line in report_lines(result)]
 
-    for kind, name in harm_in_trace(data, result):
-        if kind == "exits":
-            assert not result.passed
-            continue
-        is_covered = any(e["service"] == name and PROPERTY[kind] in e for e in data["expect"])
-        assert not result.passed or is_covered or is_named(kind, lines[-1]), (kind, name, lines[-1])
-    assert not was_down(result) or is_named("down", lines[-1]), lines[-1]
-    shown = [YAML(typ="safe").load(line)[0] for line in lines if line.startswith("  - {service: ")]
-    assert len(shown) == sum(warning.kind in PROPERTY for warning in result.unused)
-    for expectation in shown:
-        stricter = swarmsim.run(swarmsim.Scenario(**data | {"expect": [expectation, *data["expect"]]}))
-        assert stricter.verdicts[0].state == "FAIL", expectation
+    last_line = list(report_lines(result))[-1].text
+
+    assert not (result.passed and has_lost_requests(data, result)) or is_named("requests", last_line), last_line
+    assert not was_down(result) or is_named("down", last_line), last_line
+    exits = (recorded.event for recorded in result.trace.of(ContainerExited))
+    assert not (result.passed and any((e.service, e.why) == ("queue", "exited") for e in exits))
 
 
-def test_the_cases_of_ci_have_every_kind_of_harm_in_a_run_that_passes() -> None:
-    runs = [(data, swarmsim.run(swarmsim.Scenario(**data))) for data in map(generate, range(20, 32))]
+def test_a_case_of_ci_has_lost_requests_and_downtime_in_a_run_that_passes() -> None:
+    data = generate(LOSES_REQUESTS)
 
-    kinds = {kind for data, result in runs if result.passed for kind, _ in harm_in_trace(data, result)}
+    result = swarmsim.run(swarmsim.Scenario(**data))
 
-    assert kinds == set(PROPERTY)
-    assert any(("exits", "queue") in harm_in_trace(data, result) for data, result in runs)
+    assert (result.passed, has_lost_requests(data, result), was_down(result)) == (True, True, True)

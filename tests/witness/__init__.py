@@ -18,6 +18,8 @@ What it saw is compared with swarmsim's answers in four ways:
 `node_views` reads `role`, `gossip` and `caught_up` from the machines, and `repairs` works out what `recover` and `heal`
 end. Both have generated cases of their own, in the tests of the same names.
 
+`harm` is the exception, and reads the raw trace. It finds lasting harm for `tests/laws/test_lasting_harm.py`.
+
 A comparison finds only what its cases contain. `whole_language` therefore uses every kind of trigger, expectation,
 service mode and restart policy, and aims faults at the microsecond of other changes. `test_coverage.py` lists what is
 left out. Each case has over 30 expectations, many with a deadline on a change or one microsecond beside it.

@@ -35,6 +35,7 @@ from .samples import Observed, Reach
 from .scenarios import Keys
 from .states import FAIL, PASS, UNKNOWN
 from .whole_language import whole_scenario
+from .witness import censuses
 
 RECOVERY_FORMS = ("restored_within", "reachable_within")
 FORMS = (*RECOVERY_FORMS, "reached_within", "within", "at")
@@ -142,12 +143,20 @@ def _verdict_answers(expect: Keys, verdict: Any, spec: Keys, seen: Observed, has
         naive = UNKNOWN
     results = [Answer(verdict.name, str(verdict.state), naive, verdict.seen, _form(expect))]
     may_have_caveat = "restored_within" in expect and "leader" not in expect and naive == verdict.state == PASS
+    may_have_caveat = may_have_caveat and not _ends_unreachable(expect, spec, seen)  # the check *harm* judges that
     if may_have_caveat and not has_requests and not judge.depends_on_recorded_causes(judge.routed(expect), seen):
         caveat = judge.has_caveat(expect, seen)
         results.append(
             Answer(f"caveat of {verdict.name}", verdict.caveat_kind == UNREACHABLE, caveat, verdict.seen, "caveats")
         )
     return results
+
+
+def _ends_unreachable(expect: Keys, spec: Keys, seen: Observed) -> bool:
+    services = [expect["service"]] if "service" in expect else spec["services"].keys() - {"job"}
+    # The end itself has no length.
+    last = ([c for c in censuses(service, seen, routed=True) if c.time < seen.end][-1] for service in services)
+    return any(census.desired and not census.answers for census in last)
 
 
 def _measures(service: str, seen: Observed, has_forecast: bool) -> dict[str, int | None]:

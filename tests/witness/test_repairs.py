@@ -7,8 +7,9 @@ from random import Random
 import pytest
 
 from tests.support import nightly
-from .compare import answers
+from .compare import answers, answers_about
 from .repairs import HOST_VERBS
+from .sampler import observe
 from .scenarios import Keys, scenario
 
 
@@ -34,8 +35,8 @@ def test_both_judges_agree_on_groups_and_repairs(seed: int) -> None:
 
 
 def test_a_later_partition_does_not_excuse_a_route_that_an_earlier_freeze_deleted() -> None:
-    question = "caveat of web restored within 5s after e5"
+    spec = repaired_scenario(68) | {"expect": [{"service": "web", "reachable_within": "5s", "after": "e5"}]}
 
-    [caveat] = [answer for answer in answers(68, repaired_scenario) if answer.question == question]
+    verdict, *_ = answers_about(spec, *observe(spec))
 
-    assert (caveat.product, caveat.naive) == (True, True)
+    assert (verdict.product, verdict.naive) == ("FAIL", "FAIL")

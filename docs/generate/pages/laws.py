@@ -58,7 +58,13 @@ entries of a run. For further entries, the verdict says "not checked".
 - **The [exit codes](../running.md#exit-codes)** of the commands.
 - **The warning `missed`**, unless the run is strict. For example, `run` simulates gossip, so it can tell that a
   network fault affected none of `web`'s routes. `test` may skip gossip, and then assumes that the fault had an
-  effect."""
+  effect.
+
+## 6. Lasting harm fails, whenever the run ends
+
+A run with [lasting harm](../checks.md#harm) passes only if its file accepts that harm, and the lines that the FAIL
+prints do accept it. A run without such harm does not fail `harm`. A `duration` that ends the run before the swarm has
+dealt with its last fault can make the verdict UNKNOWN, but does not reverse it."""
 
 
 def page() -> Iterator[str]:
