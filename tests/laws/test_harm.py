@@ -20,7 +20,6 @@ from tests.support import nightly
 Data = dict[str, Any]
 NODES = ["m1", "w1", "w2", "w3"]
 CLIENT_START, CLIENT_END = 8, 98
-LOSES_REQUESTS = 119
 #: The words with which the last line names each kind of impact, from the worst to the least.
 WORDS = ["without its data", "ends with", "was down", "lost [1-9]"]
 RANK = {"down": 2, "requests": 3}
@@ -98,7 +97,7 @@ def is_named(kind: str, last_line: str) -> bool:
     return named[RANK[kind]] or sum(named[: RANK[kind]]) >= 2
 
 
-@pytest.mark.parametrize("seed", [LOSES_REQUESTS, *nightly.first(12, range(20, 320))])
+@pytest.mark.parametrize("seed", nightly.first(12, range(20, 320)))
 def test_the_last_line_hides_no_temporary_harm(seed: int) -> None:
     data = generate(seed)
     result = swarmsim.run(swarmsim.Scenario(**data))
@@ -111,9 +110,12 @@ def test_the_last_line_hides_no_temporary_harm(seed: int) -> None:
     assert not (result.passed and any((e.service, e.why) == ("queue", "exited") for e in exits))
 
 
-def test_a_case_of_ci_has_lost_requests_and_downtime_in_a_run_that_passes() -> None:
-    data = generate(LOSES_REQUESTS)
+def test_a_pass_names_both_downtime_and_lost_requests() -> None:
+    timeline = [{"at": f"{CLIENT_START}s", "request": "api", "rate": "2/s", "for": "20s"}, {"at": "12s", "kill": "api"}]
+    data: Data = {"services": {"api": {"image": "api:1", "ports": ["80:80"]}}, "timeline": timeline, "expect": []}
 
     result = swarmsim.run(swarmsim.Scenario(**data))
 
+    last_line = list(report_lines(result))[-1].text
     assert (result.passed, has_lost_requests(data, result), was_down(result)) == (True, True, True)
+    assert (is_named("requests", last_line), is_named("down", last_line)) == (True, True)

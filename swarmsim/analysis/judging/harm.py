@@ -45,10 +45,10 @@ def find_harm(result: FinishedRun) -> list[Harm]:
     scenario, history = result.scenario, result.history
     if result.early_violations or (scenario.by_invariants and not scenario.keeps_standard_checks):
         return []
-    found = [*data_harms(result), *lasting_outages(result)]
-    expectations = ScenarioBinding(scenario, history).expectations() if found else []
+    harms = [*data_harms(result), *lasting_outages(result)]
+    expectations = ScenarioBinding(scenario, history).expectations() if harms else []
     first: dict[tuple[HarmKind, str], Harm] = {}
-    for harm in found:
+    for harm in harms:
         if not (is_accepted_in_stack(harm, scenario) or accepts_harm(expectations, harm, history)):
             first.setdefault((harm.kind, harm.service), harm)
     return list(first.values())
