@@ -114,7 +114,7 @@ def test_a_pass_names_both_downtime_and_lost_requests() -> None:
     timeline = [{"at": f"{CLIENT_START}s", "request": "api", "rate": "2/s", "for": "20s"}, {"at": "12s", "kill": "api"}]
     data: Data = {"services": {"api": {"image": "api:1", "ports": ["80:80"]}}, "timeline": timeline, "expect": []}
 
-    result = swarmsim.run(swarmsim.Scenario(**data))
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "workers": 1}, **data))
 
     last_line = list(report_lines(result))[-1].text
     assert (result.passed, has_lost_requests(data, result), was_down(result)) == (True, True, True)
