@@ -148,7 +148,7 @@ def test_a_broken_service_of_an_import_is_reported(command: Command, survive: Su
 
 def test_data_that_has_moved_since_the_baseline_is_reported(survive: Survive) -> None:
     options = f"{ONE} --failure deploy --baseline known.json"
-    survive({"db": POSTGRES}, options)
+    survive({"db": POSTGRES}, f"{options} --update-baseline")
 
     out = survive({"db": {**POSTGRES, "volumes": ["/srv/db:/var/lib/postgresql/data"]}}, options)
 

@@ -6,6 +6,7 @@ from typing import Annotated
 
 import typer
 
+from swarmsim.errors import InputError
 from swarmsim.text import shell_quote
 from .output import output_option
 
@@ -33,6 +34,10 @@ FigureFile = Annotated[
     output_option("-o", "--output", "--figure", help=f"The figure's SVG, PNG or PDF file; {_EMPTY} for none."),
 ]
 UpdateBaseline = Annotated[
-    bool, typer.Option("--update-baseline", help="Overwrite the baseline with the current results.")
+    bool, typer.Option("--update-baseline", help="Create or overwrite the baseline with the current results.")
 ]
 LogFile = Annotated[str | None, output_option(help="Save progress to this file and resume from it.")]
+
+
+def missing_baseline(path: str) -> InputError:
+    return InputError(f"{path}: the baseline is missing or empty; check the name, or create it with --update-baseline")

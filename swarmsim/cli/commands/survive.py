@@ -23,7 +23,7 @@ from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_
 from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_bar
-from .report_options import Json, Junit, Markdown, Quiet, Sarif, UpdateBaseline
+from .report_options import Json, Junit, Markdown, Quiet, Sarif, UpdateBaseline, missing_baseline
 from .seeds import seeds_option
 from .times import parse_time
 from .unused_options import warn_of_unused
@@ -71,7 +71,7 @@ def survive(
     ] = None,
     baseline: Annotated[
         str | None,
-        output_option(help="Fail only for findings that are new or worse than in this file; created if missing."),
+        output_option(help="Fail only for findings that are new or worse than in this file."),
     ] = None,
     update_baseline: UpdateBaseline = False,
     all_: Annotated[
@@ -124,28 +124,27 @@ def survive(
     _check_scenario(scenario, spec, file, failure or [], writes_fix=fix is not None)
     paths = {"junit": junit, "survive json": json_, "markdown": markdown, "survive html": html, "override": fix}
     old_baseline = _load_baseline(baseline, update_baseline)
-    write_baseline = baseline is not None and (old_baseline is None or update_baseline)
-    outputs = Outputs({**paths, "sarif": sarif, "survive baseline": baseline if write_baseline else None}, force)
+    outputs = Outputs({**paths, "sarif": sarif, "survive baseline": baseline if update_baseline else None}, force)
     _check_runs_folder(html, failure or [], seed_list, force)
 
     with progress_bar() as progress:
         # Against a baseline, a seed that it has not tried could fail an unchanged stack.
-        may_add_seeds = old_baseline is None or write_baseline or old_baseline.all_seeds
+        may_add_seeds = old_baseline is None or update_baseline or old_baseline.all_seeds
         all_seeds = seeds is not None or bool(failure) or (bool(policy.fail_on) and may_add_seeds)
         surveyor = Surveyor(seed_list, policy, partial(select_failures, failure or []), progress, jobs, all_seeds)
         examination = Examination(spec, spec_as_typed, surveyor, failure or [])
         with runs_on(dask, jobs):
             report = examination.survey(scenario)
-        if old_baseline is not None and not write_baseline:
+        if old_baseline is not None and not update_baseline:
             compare(report, old_baseline)
         fold(report)
         shows_all_fixes = (
-            all_ or write_baseline or any(path is not None for path in (json_, sarif, markdown, html, fix))
+            all_ or update_baseline or any(path is not None for path in (json_, sarif, markdown, html, fix))
         )
         examination.find_remedies(report, everything=shows_all_fixes)
         if fix is not None:
             examination.write_override(report, fix)
-        if baseline is not None and write_baseline:
+        if baseline is not None and update_baseline:
             _write_baseline(report, old_baseline, baseline, outputs)
         if fix is not None and report.with_override is not None:
             outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
@@ -214,7 +213,9 @@ def _load_baseline(path: str | None, update: bool) -> Baseline | None:
     if not is_file_name(path):
         raise SwarmsimError(f"--baseline is read as well as written, so it needs a file, not {path}")
     baseline = read_baseline(path)
-    if baseline is not None and not update:
+    if not update:
+        if baseline is None:
+            raise missing_baseline(path)
         note_input(path)  # as an input, the baseline cannot be replaced by an output
     return baseline
 

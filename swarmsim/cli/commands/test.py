@@ -22,7 +22,7 @@ from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_
 from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_bar
-from .report_options import Json, Junit, Quiet, Strict, UpdateBaseline
+from .report_options import Json, Junit, Quiet, Strict, UpdateBaseline, missing_baseline
 from .script import AllowDaemon, Controller, NoCopy, XSim, script_of, with_script_options
 from .seeds import seeds_option
 from .unused_options import warn_of_unused_in_files
@@ -84,9 +84,7 @@ def test(
     dask: Dask = None,
     baseline: Annotated[
         str | None,
-        output_option(
-            help="Fail if a service is under-replicated for longer than this file records. A missing file is created.",
-        ),
+        output_option(help="Fail if a service is under-replicated for longer than this file records."),
     ] = None,
     tolerance: Annotated[
         str | None, typer.Option(metavar="PERCENT", help="Allowed increase over the baseline; default: 20%.")
@@ -255,6 +253,8 @@ class _BaselineCheck:
 
         seeds_text = seeds_argument(seeds or ())
         existing = read_baseline(path) if is_file_name(path) and Path(path).exists() else None
+        if existing is None and not update:
+            raise missing_baseline(path)
         if existing is None or (update and existing.seeds != seeds_text):
             return cls(Baseline(path, seeds_text), fraction, True, replaced=existing)
         if existing.seeds != seeds_text:
@@ -270,8 +270,6 @@ class _BaselineCheck:
         if warnings := self.baseline.judge(report, self.tolerance, run_seeds):
             self.warnings += [f"{report.file}: {text}" for text in warnings]
             report.has_baseline_warning = True
-        if self.baseline.lacks(report):
-            self.not_in_baseline.append(report.file)
         for service in self.baseline.new_services(report):
             self.not_in_baseline.append(f"the service {service} of {report.file}")
         self.warnings += [

@@ -44,7 +44,7 @@ MIN_INCREASE = 1.0
 MAX_SEED_SETS, USUAL_RUNS = 20, 100
 NEVER = "never"
 BUILT_IN = "built in: "
-_ADVICE_DELETE = "delete it, and the next run will create it again"
+_ADVICE_DELETE = "delete it, and create it again with --update-baseline"
 _ADVICE_OTHER_FILE = "give --baseline the name of a baseline or of a new file, such as baseline.json"
 
 Times = dict[str, float]  # seconds, by service
@@ -75,10 +75,15 @@ class Baseline:
         """Fail the report if a service was under-replicated for longer than in the baseline.
 
         Return a warning for each service that took longer, but not with other seeds, if another release measured it.
-        One that took much less time gets a warning too.
+        One that took much less time gets a warning too. A file that the baseline lacks becomes UNKNOWN.
         """
         file = self._key(report)
-        if report.state != "PASS" or file not in self.by_file:
+        if report.state != "PASS":
+            return []
+        if file not in self.by_file:
+            for run in report.runs:
+                run.state, run.conclusion, run.not_in_baseline = "UNKNOWN", None, (self.path, self.seeds)
+                run.reasons = [f"{self.path} lacks this file, so no time was compared; --update-baseline adds it"]
             return []
         regressions, warnings = self._regressions(file, report.runs, tolerance), []
         if regressions and file in self.releases:
@@ -163,10 +168,6 @@ class Baseline:
             return False
         old = self.by_file[file][service]
         return longest[0] >= old - max(MIN_INCREASE, old * tolerance)
-
-    def lacks(self, report: FileReport) -> bool:
-        """Return whether the file passed, but has no times to compare with."""
-        return report.state == "PASS" and self._key(report) not in self.by_file
 
     def not_measured_again(self, reports: Iterable[FileReport]) -> list[str]:
         """Return the files that have times here, but did not pass."""

@@ -19,7 +19,7 @@ from swarmsim.analysis.checks.warnings import EXPECTATION, Unused, unused_in_all
 from swarmsim.analysis.history.uptime import format_uptime
 from swarmsim.api.grouping import group_pairs
 from swarmsim.runner.batch.record import RunRecord, format_seeds, seeds_argument, worst_state
-from swarmsim.text import count_of, format_range, join_and
+from swarmsim.text import count_of, format_range, join_and, shell_path
 
 if TYPE_CHECKING:
     from swarmsim.analysis.checks.conclusion import Conclusion
@@ -51,6 +51,7 @@ class SuiteRun(RunRecord):
     twice: bool = False  # the failure appeared only in the second run of `--twice`
     fails_with: dict[str, str] | None = None  # after `--mutate`: the mutant that made each expectation fail
     mutated_seeds: str = ""  # set if the file failed because no mutant broke an expectation with any of these seeds
+    not_in_baseline: tuple[str, str] | None = None  # the path and the seeds of a baseline that lacks the file
     assumed_cluster: str = ""  # the sentence that names the nodes, if they were assumed
     lowest_uptime: tuple[float, str] | None = None  # of a long run: the percentage, and its entry point or service
     uptime_notes: tuple[str, ...] = ()  # of a long run: its lost data, and the assumptions of its uptimes
@@ -97,6 +98,10 @@ class SuiteRun(RunRecord):
             if 0 < self.crash_points.tried < self.crash_points.total:
                 options.append(f"--max-points {self.crash_points.tried}")
             return saved or self.spec.command(None, *options, name="test")
+        if self.not_in_baseline:
+            path, seeds = self.not_in_baseline
+            options = [*strict, *([f"--seeds {seeds}"] if seeds else []), f"--baseline {shell_path(path)}"]
+            return self.spec.command(None, *options, name="test")
         if not (self.mutated_seeds or self.twice):
             return super().command
         seeds = f"--seeds {self.mutated_seeds} --mutate" if self.mutated_seeds else f"--seeds {self.seed} --twice"

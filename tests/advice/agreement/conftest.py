@@ -68,6 +68,6 @@ class Change:
     def baseline(self) -> tuple[bool, str]:
         Path("known.json").unlink(missing_ok=True)
         options = f"--failure deploy --baseline known.json --stack s {NODES} --seeds 1 --jobs 1"
-        call(f"survive old.yml {options}")
+        call(f"survive old.yml {options} --update-baseline")
         _, text = call(f"survive new.yml {options}")
         return "error[data-moved]" in text, text

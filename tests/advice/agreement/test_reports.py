@@ -135,7 +135,9 @@ def test_an_ordinary_unset_variable_is_named(plan: PlanChange) -> None:
     ],
 )
 def test_a_route_is_written_with_the_name_of_its_variable(survive: Survive, keys: Any, name: str) -> None:
-    out = survive({"hooks": keys}, f"{ONE_NODE} --env TOKEN=marker+1 --failure update --baseline known.json")
+    out = survive(
+        {"hooks": keys}, f"{ONE_NODE} --env TOKEN=marker+1 --failure update --baseline known.json --update-baseline"
+    )
 
     assert [entry["name"] for entry in out.data["entry_points"]] == [name]
     assert "marker" not in Path("known.json").read_text() + out.text
@@ -181,7 +183,10 @@ def test_survive_lists_at_most_three_assumptions(survive: Survive) -> None:
 
 
 def test_the_commands_in_a_baseline_name_their_variables(survive: Survive) -> None:
-    survive({"app": {"volumes": ["${DIR}:/data"]}}, f"{NODES} --env DIR=/marker --failure update --baseline known.json")
+    survive(
+        {"app": {"volumes": ["${DIR}:/data"]}},
+        f"{NODES} --env DIR=/marker --failure update --baseline known.json --update-baseline",
+    )
 
     assert "marker" not in Path("known.json").read_text()
 
@@ -201,7 +206,9 @@ ENV_OPTIONS = " ".join(f"--env {name}={value}" for name, value in VARIABLES.item
 @pytest.mark.parametrize("nodes", ["", ONE_NODE + " --label m1:disk=other"], ids=["comes up", "does not come up"])
 def test_no_output_of_survive_has_the_value_of_a_variable(survive: Survive, given: str, nodes: str) -> None:
     Path("vars").write_text("".join(f"{name}={value}\n" for name, value in VARIABLES.items()))
-    files = "--junit j.xml --sarif s.sarif --markdown m.md --html h.html --baseline b.json --fix f.yml"
+    files = (
+        "--junit j.xml --sarif s.sarif --markdown m.md --html h.html --baseline b.json --update-baseline --fix f.yml"
+    )
 
     out = survive({"app": WITH_VARIABLES}, f"{given} {nodes} --failure gone --all {files}")
 

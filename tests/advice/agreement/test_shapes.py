@@ -258,7 +258,7 @@ def test_a_new_error_on_several_nodes_still_fails_an_older_baseline(survive: Sur
 @pytest.mark.usefixtures("without_fixes")
 def test_a_baseline_of_both_shapes_fails_only_for_what_is_new_on_one_node(survive: Survive) -> None:
     options = f"{UPDATE} --baseline known.json"
-    survive({"proxy": PROXY, "db": DATABASE}, options)
+    survive({"proxy": PROXY, "db": DATABASE}, f"{options} --update-baseline")
 
     same = survive({"proxy": PROXY, "db": DATABASE}, options)
     second = PROXY | {"ports": [{"target": 25, "published": 25, "mode": "host"}]}

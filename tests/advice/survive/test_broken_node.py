@@ -141,7 +141,7 @@ NOT_COMPARED = "the failure case fail-tasks was not compared"
 
 def write_old_baseline(survive: Survive, services: dict[str, Any], options: str = "") -> None:
     """Write the baseline of a version that did not know `fail-tasks`, and did not list the kinds that it knew."""
-    survive(services, f"{NODES} --failure gone:w1 --failure oom --baseline known.json {options}")
+    survive(services, f"{NODES} --failure gone:w1 --failure oom --baseline known.json --update-baseline {options}")
     data = json.loads(Path("known.json").read_text())
     del data["failure_kinds"]
     Path("known.json").write_text(json.dumps(data))
@@ -188,7 +188,7 @@ def test_a_known_case_still_fails_with_an_older_baseline(survive: Survive) -> No
 
 @pytest.mark.parametrize("failure", ["gone:w2", "fail-tasks:w2"])
 def test_a_known_kind_is_compared_on_a_node_that_was_added(survive: Survive, failure: str) -> None:
-    survive(mail(), "--managers 1 --workers 1 --failure gone:w1 --baseline known.json")
+    survive(mail(), "--managers 1 --workers 1 --failure gone:w1 --baseline known.json --update-baseline")
     policy = {"condition": "none"} if failure == "gone:w2" else {"max_attempts": 3}
     services = {"mail": mail(**policy)["mail"] | {"x-sim": {"role": "stateless", "starts_on": "w2"}}}
 

@@ -119,7 +119,7 @@ def test_a_variable_is_compared_but_its_value_is_not_recorded() -> None:
 
 
 def test_moved_data_fails_until_the_baseline_is_updated(survive: Survive) -> None:
-    survive({"db": db("store:/db")}, OPTIONS)
+    survive({"db": db("store:/db")}, f"{OPTIONS} --update-baseline")
 
     moved = survive({"db": db("/srv/db:/db")}, f"{OPTIONS} --junit out.xml")
     other_category = survive("site.yml", f"{OPTIONS} --fail-on outage")

@@ -34,7 +34,7 @@ def forget_options() -> None:
 @pytest.mark.parametrize("quiet", ["", "--quiet"])
 def test_a_new_note_is_shown_and_counted_but_fails_only_with_fail_on(quiet: str, survive: Survive) -> None:
     update = {"order": "start-first", "monitor": "90s"}
-    survive(web(update_config=update | {"failure_action": "rollback"}), SMALL)
+    survive(web(update_config=update | {"failure_action": "rollback"}), f"{SMALL} --update-baseline")
 
     out = survive(web(update_config=update), f"{SMALL} {quiet} --markdown out.md")
     strict = survive("site.yml", f"{SMALL} --fail-on all")
@@ -64,7 +64,7 @@ def test_no_limit_and_no_other_shape_hides_what_is_new_or_worse(level: Level, st
 @pytest.mark.parametrize("is_older", [False, True])
 def test_fail_on_all_passes_an_unchanged_stack_against_a_baseline_without_it(is_older: bool, survive: Survive) -> None:
     """The option brings out `short-monitor`, `stop-first` of a singleton, and `no-manager` on the only node."""
-    survive({"beat": SINGLETON}, SMALL)
+    survive({"beat": SINGLETON}, f"{SMALL} --update-baseline")
     if is_older:
         forget_options()
 
@@ -76,7 +76,9 @@ def test_fail_on_all_passes_an_unchanged_stack_against_a_baseline_without_it(is_
 
 def test_an_outage_that_an_older_baseline_lacks_fails_with_fail_on_all(survive: Survive) -> None:
     options = f"{SMALL} --failure update"
-    survive({"beat": SINGLETON | {"deploy": {"update_config": {"order": "start-first"}}}}, options)
+    survive(
+        {"beat": SINGLETON | {"deploy": {"update_config": {"order": "start-first"}}}}, f"{options} --update-baseline"
+    )
     forget_options()
 
     out = survive({"beat": SINGLETON}, f"{options} --fail-on all")
@@ -86,7 +88,7 @@ def test_an_outage_that_an_older_baseline_lacks_fails_with_fail_on_all(survive: 
 
 def test_a_crash_loop_is_worse_than_the_short_outage_of_an_older_baseline(survive: Survive) -> None:
     options = f"{SMALL} --failure late-crash"
-    survive(web(update_config={"failure_action": "rollback", "monitor": "90s"}), options)
+    survive(web(update_config={"failure_action": "rollback", "monitor": "90s"}), f"{options} --update-baseline")
     forget_options()
 
     out = survive(web(update_config={"failure_action": "rollback"}), f"{options} --fail-on all")
@@ -98,7 +100,7 @@ def test_a_crash_loop_is_worse_than_the_short_outage_of_an_older_baseline(surviv
 @pytest.mark.parametrize("first", ["", "--fail-on all"])
 def test_fail_on_all_repeats_the_runs_of_the_baseline(first: str, command: Command) -> None:
     start = f"survive {write_stack({'app': {}})} {SMALL} --jobs 1"
-    command(f"{start} {first} --junit before.xml")
+    command(f"{start} {first} --update-baseline --junit before.xml")
 
     code, _, _ = command(f"{start} --fail-on all --junit after.xml")
 
@@ -130,7 +132,7 @@ def test_a_time_is_compared_with_that_of_the_same_kind_of_failure(
 
 def test_more_replicas_do_not_make_a_known_crash_loop_worse(survive: Survive) -> None:
     options = f"{SMALL} --failure late-crash --fail-on all"
-    survive(web(replicas=2, update_config={"failure_action": "rollback"}), options)
+    survive(web(replicas=2, update_config={"failure_action": "rollback"}), f"{options} --update-baseline")
 
     out = survive(web(replicas=5, update_config={"failure_action": "rollback"}), options)
 
@@ -150,7 +152,7 @@ def test_a_json_report_is_as_strict_a_baseline_as_one_that_was_written_for_it(su
 
 def test_a_note_that_is_new_only_on_the_second_shape_is_shown(survive: Survive) -> None:
     options = "--baseline known.json"
-    survive(web(), options)
+    survive(web(), f"{options} --update-baseline")
     data = json.loads(Path("known.json").read_text())
     data["findings"] = [each for each in data["findings"] if each["cause"] != "no-rollback"]  # on several nodes
     Path("known.json").write_text(json.dumps(data))

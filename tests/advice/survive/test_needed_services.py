@@ -86,7 +86,7 @@ def test_a_baseline_that_broke_all_images_at_once_fails_only_a_lost_rollback(
     survive: Survive, action: str, code: int
 ) -> None:
     options = f"{NODES} --failure broken-image --fail-on all --baseline known.json"
-    survive({"app": app({}, update_config=ROLLBACK), "db": {}}, options)
+    survive({"app": app({}, update_config=ROLLBACK), "db": {}}, f"{options} --update-baseline")
     old = json.loads(Path("known.json").read_text())
     del old["fail_on"]  # as an earlier version wrote it
     Path("known.json").write_text(json.dumps(old))

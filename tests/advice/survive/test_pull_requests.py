@@ -10,6 +10,7 @@ import pytest
 
 from swarmsim.cli import app
 from tests.advice.survive.conftest import Survive, on, write_stack
+from tests.support.command import Command
 
 OPTIONS = "--managers 1 --workers 2 --failure gone:w1 --fail-on outage --baseline known.json"
 TIED = on("node.hostname == w1")
@@ -26,7 +27,7 @@ TIED = on("node.hostname == w1")
 def test_with_a_baseline_only_new_findings_fail(
     later: dict[str, Any], code: int, states: set[str], survive: Survive
 ) -> None:
-    assert survive({"app": TIED}, OPTIONS).code == 1
+    assert survive({"app": TIED}, f"{OPTIONS} --update-baseline").code == 1
     recorded = Path("known.json").read_text()
 
     out = survive({"app": TIED, **later}, f"{OPTIONS} --junit out.xml")
@@ -39,7 +40,7 @@ def test_with_a_baseline_only_new_findings_fail(
 
 def test_a_finding_that_got_worse_fails_until_the_baseline_is_updated(survive: Survive) -> None:
     options = "--managers 1 --workers 1 --failure missing-image --fail-on release --baseline known.json"
-    survive({"app": {"deploy": {"replicas": 2}}}, options)
+    survive({"app": {"deploy": {"replicas": 2}}}, f"{options} --update-baseline")
 
     worse = survive({"app": {}}, options)
     survive("site.yml", f"{options} --update-baseline")
@@ -50,7 +51,7 @@ def test_a_finding_that_got_worse_fails_until_the_baseline_is_updated(survive: S
 
 def test_a_stack_that_does_not_come_up_does_not_replace_the_baseline(survive: Survive) -> None:
     options = "--managers 1 --workers 0 --failure update --baseline known.json"
-    survive({"app": {}}, options)
+    survive({"app": {}}, f"{options} --update-baseline")
     recorded = Path("known.json").read_text()
 
     out = survive({"app": on("node.id == 2ivku8v2gvtg4")}, f"{options} --update-baseline")
@@ -70,7 +71,7 @@ def test_an_update_names_the_failure_cases_that_the_baseline_loses(survive: Surv
 def test_a_baseline_leaves_the_new_image_of_a_store_to_plan(survive: Survive) -> None:
     options = "--managers 1 --workers 0 --failure update --baseline known.json"
     db = {"image": "mysql:5.7", "volumes": ["/srv/db:/var/lib/mysql"]}
-    survive({"db": db}, options)
+    survive({"db": db}, f"{options} --update-baseline")
 
     assert "check the upgrade" not in survive({"db": db}, options).text
     assert "check the upgrade" in survive({"db": db | {"image": "mysql:8.4"}}, options).text
@@ -79,7 +80,18 @@ def test_a_baseline_leaves_the_new_image_of_a_store_to_plan(survive: Survive) ->
 def test_a_baseline_does_not_excuse_a_stack_that_does_not_come_up(survive: Survive) -> None:
     stack = {"app": on("node.id == 2ivku8v2gvtg4")}
 
-    assert [survive(stack, OPTIONS).code for _ in range(2)] == [1, 1]
+    assert [survive(stack, f"{OPTIONS} {more}").code for more in ("--update-baseline", "")] == [1, 1]
+
+
+@pytest.mark.parametrize("exists", [False, True], ids=["missing", "empty"])
+def test_only_update_baseline_creates_a_baseline(exists: bool, command: Command) -> None:
+    if exists:
+        Path("known.json").touch()
+
+    code, out, err = command(f"survive {write_stack({'app': {}})} {OPTIONS}")
+
+    assert (code, out, "--update-baseline" in err) == (2, "", True)
+    assert [path.read_text() for path in Path().glob("known.json")] == [""] * exists
 
 
 @pytest.mark.parametrize("text", ["services: {}", "[1]", '{"seconds short": {}}', '{"failures": [], "findings": [3]}'])

@@ -120,7 +120,7 @@ def test_the_time_unreachable_decides_nothing(survive: Survive, monkeypatch: pyt
     stack, options = {"web": MESH_PORT | M1}, f"{RESTART} --fail-on all --baseline known.json --fix fixes.yml"
     with monkeypatch.context() as patch:
         patch.setattr(runs, "unreachable_impacts", lambda *_: {})
-        survive(stack, options)
+        survive(stack, f"{options} --update-baseline")
     fixes = Path("fixes.yml").rename("earlier.yml").read_text()
 
     out, limited = survive(stack, options), survive(stack, f"{RESTART} --within 55s")

@@ -180,7 +180,7 @@ def test_the_command_that_repeats_a_failure_of_an_example_has_its_name(command: 
 
 @pytest.mark.slow
 def test_a_baseline_knows_an_example_by_its_name_and_by_its_path(command: Command) -> None:
-    command(f"test {shlex.quote(resolve_file('worker-crash'))} -j1 --baseline baseline.json")
+    command(f"test {shlex.quote(resolve_file('worker-crash'))} -j1 --baseline baseline.json --update-baseline")
 
     code, out, _ = command("test worker-crash -j1 --baseline baseline.json")
 
@@ -189,7 +189,7 @@ def test_a_baseline_knows_an_example_by_its_name_and_by_its_path(command: Comman
 
 
 def test_a_baseline_of_an_example_does_not_depend_on_where_swarmsim_is_installed(command: Command) -> None:
-    command("test worker-crash -j1 --baseline baseline.json")
+    command("test worker-crash -j1 --baseline baseline.json --update-baseline")
     Path("ci").mkdir()
     Path("baseline.json").rename("ci/baseline.json")
     test = "test worker-crash -j1 --baseline ci/baseline.json"

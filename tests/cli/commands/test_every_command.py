@@ -165,7 +165,7 @@ def test_all_commands_can_share_one_json_file(command: Command) -> None:
 
 
 def test_the_json_of_another_command_does_not_replace_a_baseline(command: Command) -> None:
-    command(f"{line('survive')} --baseline baseline.json")
+    command(f"{line('survive')} --baseline baseline.json --update-baseline")
 
     code, _, err = command(f"{line('run')} --json baseline.json")
 

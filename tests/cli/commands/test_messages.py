@@ -85,7 +85,7 @@ def test_a_utf_16_file_is_refused_with_its_encoding_where_utf_8_is_required(comm
 
 
 def test_a_baseline_is_read_in_utf_16(command: Command) -> None:
-    command("test tiny.yaml -j1 --baseline b.json")
+    command("test tiny.yaml -j1 --baseline b.json --update-baseline")
     Path("b.json").write_text(Path("b.json").read_text(), encoding="utf-16")
 
     code, out, _ = command("test tiny.yaml -j1 --baseline b.json")

@@ -196,7 +196,7 @@ def test_output_of_a_component_stays_out_of_the_standard_output(command: Command
 @pytest.mark.parametrize(
     "line",
     [
-        "test tiny.yaml --baseline -",
+        "test tiny.yaml --update-baseline --baseline -",
         "explore --log -",
         "run tiny.yaml --out -",
         "explore --out -",
@@ -262,7 +262,7 @@ def test_a_file_in_the_way_of_the_default_figure_only_causes_a_warning(
     assert command(f"{line} --out out").code == 2
 
 
-@pytest.mark.parametrize("line", [f"{SURVIVE} --fix", "test tiny.yaml -j1 --baseline", "new"])
+@pytest.mark.parametrize("line", [f"{SURVIVE} --fix", "test tiny.yaml -j1 --update-baseline --baseline", "new"])
 def test_an_empty_file_counts_as_a_new_one(command: Command, line: str) -> None:
     Path("empty.yml").touch()
 
@@ -371,7 +371,7 @@ def test_the_step_summary_of_github_is_appended_to(tmp_path: Path, monkeypatch: 
         "run tiny.yaml --trace x --html x",
         "run tiny.yaml --trace new/../x --record x",
         "run tiny.yaml --html out/tiny-1.svg",
-        "test tiny.yaml --junit x --baseline x",
+        "test tiny.yaml --junit x --baseline x --update-baseline",
         "survive app.yml --junit x --json x",
     ],
 )
@@ -455,7 +455,7 @@ def test_explore_does_not_replace_a_scenario_that_was_edited(command: Command) -
 
 
 def test_a_baseline_that_is_only_read_is_an_input(command: Command) -> None:
-    command("test tiny.yaml -j1 --baseline times.json")
+    command("test tiny.yaml -j1 --baseline times.json --update-baseline")
 
     assert "is an input" in command("test tiny.yaml --baseline times.json --junit times.json").err
 

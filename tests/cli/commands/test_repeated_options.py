@@ -29,7 +29,7 @@ def test_explore_and_survive_run_every_seed(command: Command, line: str, expecte
 
 def test_a_baseline_distinguishes_two_seeds_from_the_range_between_them(command: Command) -> None:
     line = "test tiny.yaml -j1 --baseline b.json"
-    command(f"{line} --seed 1 --seed 3")
+    command(f"{line} --seed 1 --seed 3 --update-baseline")
 
     assert "write --seeds 1..1,3..3" in command(f"{line} --seeds 1..3").err
     assert command(f"{line} --seeds 1..1,3..3").code == 0

@@ -317,7 +317,7 @@ def test_a_failing_replay_of_this_release_names_no_release(command: Command) -> 
 
 
 def test_a_baseline_names_its_kind_and_release(command: Command) -> None:
-    command(f"test {saved(create())} --baseline baseline.json")
+    command(f"test {saved(create())} --baseline baseline.json --update-baseline")
 
     keys = json.loads(Path("baseline.json").read_text(encoding="utf-8"))
 

@@ -123,10 +123,16 @@ COMMANDS = [
     {f"run s.yml {GIVEN} -o f.svg": 0},
     {f"run s.yml {GIVEN} {CRASH} --out '' {RUN}": 1, "replay t.jsonl -o replayed.html": 0, "why t.jsonl w1": 0},
     {f"run scenario.yaml --out '' {RUN}": 0, f"run scenario.yaml --out '' {CRASH} --html failed.html": 1},
-    {f"test s.yml {GIVEN} --seeds 1 --jobs 1 --baseline b.json": 0, f"test s.yml {GIVEN} {CRASH} -j 1 {REPORTS}": 1},
+    {
+        f"test s.yml {GIVEN} --seeds 1 --jobs 1 --baseline b.json --update-baseline": 0,
+        f"test s.yml {GIVEN} {CRASH} -j 1 {REPORTS}": 1,
+    },
     {"test switch.yaml --crash-points --max-points 3 --seeds 1 --jobs 1 --out out": 1},
     {f"validate s.yml {GIVEN}": 0, f"validate bad.yml {GIVEN} {REPORTS}": 2},
-    {f"survive s.yml {GIVEN} {ADVICE} --failure gone:w1 --fix fix.yml --baseline b.json --html h.html": 0},
+    {
+        f"survive s.yml {GIVEN} {ADVICE} --failure gone:w1 --fix fix.yml --baseline b.json --update-baseline "
+        "--html h.html": 0
+    },
     {f"survive scenario.yaml --set timeline=[] {ADVICE} --failure gone:w1 --fail-on all --html h.html": 1},
     {
         f"plan s.yml --from s.yml {GIVEN} --seeds 1 -j 1": 0,

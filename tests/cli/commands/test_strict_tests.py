@@ -48,7 +48,7 @@ def test_a_new_scenario_is_strict_and_passes(command: Command) -> None:
 @pytest.mark.parametrize(("option", "code"), [("", 0), ("--strict", 1)])
 def test_a_baseline_notices_that_its_fault_no_longer_hits(command: Command, option: str, code: int) -> None:
     Path("pinned.yaml").write_text(PINNED % "w1")
-    command("test pinned.yaml --baseline times.json")
+    command("test pinned.yaml --baseline times.json --update-baseline")
     assert "still hits" not in command(f"test pinned.yaml --baseline times.json {option}").out
     Path("pinned.yaml").write_text(PINNED % "w2")
 

@@ -15,7 +15,7 @@ KILLED = """\
 cluster: {managers: 1, workers: 1}
 services:
   web: {image: "nginx:1.27", deploy: {restart_policy: {delay: DELAY}}, x-sim: {pull: 0s, start: 0s}}
-  db: {image: "postgres:16"}
+  db: {image: "db:1"}
 timeline: [{at: steady + 1s, kill: web}]
 """
 
@@ -37,8 +37,24 @@ def compared(*more: str) -> int:
     return app.main(["test", ".", "--seeds", "1..2", "--jobs", "1", "--baseline", "kept/times.json", *more])
 
 
-def test_the_first_run_writes_the_times_of_each_service(file: Path) -> None:
-    assert compared() == 0
+def recorded() -> int:
+    return compared("--update-baseline")
+
+
+@pytest.mark.parametrize("exists", [False, True], ids=["missing", "empty"])
+def test_only_update_baseline_creates_a_baseline(exists: bool, file: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    Path("kept").mkdir()
+    if exists:
+        Path("kept/times.json").touch()
+
+    assert compared() == 2
+
+    assert "--update-baseline" in capsys.readouterr().err
+    assert [path.read_text() for path in Path("kept").iterdir()] == [""] * exists
+
+
+def test_an_update_writes_the_times_of_each_service(file: Path) -> None:
+    assert recorded() == 0
 
     seconds = times()["../killed.yaml"]
     assert 10 <= seconds["web"] < 12
@@ -46,7 +62,7 @@ def test_the_first_run_writes_the_times_of_each_service(file: Path) -> None:
 
 
 def test_service_under_replicated_beyond_the_tolerance_fails(file: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    assert compared() == 0
+    assert recorded() == 0
     before = times()["../killed.yaml"]["web"]
     file.write_text(KILLED.replace("DELAY", "11500ms"))
     assert compared() == 0, "15 % longer"
@@ -67,7 +83,7 @@ def test_service_under_replicated_beyond_the_tolerance_fails(file: Path, capsys:
 def test_update_replaces_the_files_that_ran_and_keeps_others_that_still_exist(file: Path) -> None:
     for name in ("other.yaml", "gone.yaml"):
         Path(name).write_text(KILLED.replace("DELAY", "1s"))
-    assert compared() == 0
+    assert recorded() == 0
     Path("gone.yaml").unlink()
     file.write_text(KILLED.replace("DELAY", "20s"))
 
@@ -79,17 +95,20 @@ def test_update_replaces_the_files_that_ran_and_keeps_others_that_still_exist(fi
     assert times()["../killed.yaml"]["web"] >= 20
 
 
-def test_a_file_without_times_passes_and_is_named(file: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    assert compared() == 0
+def test_a_file_without_times_is_unknown_until_the_baseline_is_updated(file: Path) -> None:
+    assert recorded() == 0
     Path("new.yaml").write_text(file.read_text())
 
-    assert compared() == 0
+    assert compared("--json", "runs.json") == 1
 
-    assert "not in kept/times.json: new.yaml; --update-baseline adds it" in capsys.readouterr().out
+    runs = json.loads(Path("runs.json").read_text())["runs"]
+    assert {(run["file"], run["state"]) for run in runs} == {("killed.yaml", "PASS"), ("new.yaml", "UNKNOWN")}
+    assert app.main(runs[-1]["again"].split()[1:]) == 1
+    assert recorded() == compared() == 0
 
 
 def test_a_renamed_service_is_named_as_not_compared(file: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    assert compared() == compared() == 0
+    assert recorded() == compared() == 0
     assert "not in" not in capsys.readouterr().out
     file.write_text(file.read_text().replace("web", "www"))
 
@@ -122,7 +141,7 @@ def test_a_new_baseline_holds_downtime_and_an_older_one_is_compared_as_it_was_me
     """The first releases counted a task on a partitioned node as serving, and wrote 3.3 s for `db` here."""
     partitioned = KILLED.replace("DELAY", "10s").replace("kill: web", "partition: w1, for: 10s")
     file.write_text(partitioned.replace("workers: 1}", "workers: 1, nodes: {m1: {availability: drain}}}"))
-    assert compared() == 0
+    assert recorded() == 0
     assert times()["../killed.yaml"]["db"] == 10
 
     Path("kept/times.json").write_text(
@@ -163,7 +182,7 @@ timeline: [{at: 8s, crash: w2, for: 80s}]
 @pytest.mark.parametrize("is_older", [False, True])
 def test_slower_containers_fail_even_if_the_crash_interrupts_their_first_start(is_older: bool, file: Path) -> None:
     file.write_text(EARLY_CRASH.replace("START", "1s"))
-    assert compared() == 0
+    assert recorded() == 0
     if is_older:
         kept = json.loads(Path("kept/times.json").read_text())
         del kept["interrupted starts"]
@@ -201,7 +220,7 @@ def test_a_service_that_no_longer_recovers_fails_however_soon_the_run_ends(
     file: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     file.write_text(LATE_KILL.replace("CONDITION", "any"))
-    assert compared() == 0
+    assert recorded() == 0
     file.write_text(LATE_KILL.replace("CONDITION", "none"))
 
     assert compared("--tolerance", "100%") == 1
@@ -212,7 +231,7 @@ def test_a_service_that_no_longer_recovers_fails_however_soon_the_run_ends(
 def test_no_recovery_is_saved_as_never_and_any_recovery_is_better(file: Path) -> None:
     never = LATE_KILL.replace("CONDITION", "none")
     file.write_text(never)
-    assert compared() == 0
+    assert recorded() == 0
     assert times()["../killed.yaml"] == {"web": "never"}
     assert compared() == 0
 
@@ -248,7 +267,7 @@ def write_baseline_of(release: str, file: Path) -> None:
     """Write the baseline of a release in which the seed gave the quickest of our recoveries."""
     file.write_text(CRASHED.replace("DELAY", "5s"))
     outages = (swarmsim.run(file, seed=seed).history.downtime["web"].longest for seed in range(1, 11))
-    assert app.main(["test", file.name, "--baseline", "times.json"]) == 0
+    assert app.main(["test", file.name, "--baseline", "times.json", "--update-baseline"]) == 0
     keys = json.loads(Path("times.json").read_text())
     keys["seconds short"][file.name]["web"] = round(min(filter(None, outages)) / 1e6, 1)
     Path("times.json").write_text(json.dumps(keys | {"swarmsim": release}))
@@ -291,7 +310,7 @@ def test_an_update_remembers_the_release_of_the_times_that_it_keeps(file: Path) 
 def test_an_update_with_other_seeds_keeps_the_baseline_if_one_of_its_files_fails(
     file: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert compared() == 0
+    assert recorded() == 0
     before = times()
     file.write_text(file.read_text() + "bogus: 1\n")
 
@@ -305,7 +324,7 @@ def test_an_update_with_other_seeds_names_the_files_that_it_drops(
     file: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     Path("other.yaml").write_text(file.read_text())
-    assert compared() == 0
+    assert recorded() == 0
 
     assert app.main(["test", file.name, "--baseline", "kept/times.json", "--update-baseline"]) == 0
 
