@@ -45,8 +45,8 @@ NAMES = {
 #: The public attributes and methods of those classes.
 MEMBERS = {
     "Scenario": "but then using switch data file name managers workers behind",
-    "Result": "state passed verdicts outcome violations judgement unused digest again trace scenario seed ended_at "
-    "cluster find_causes html plot graph to_dataframe",
+    "Result": "state passed verdicts outcome violations judgement failures unused digest again trace scenario seed "
+    "ended_at cluster find_causes html plot graph to_dataframe",
     "Cluster": "do create availability heal start run_for step run_until now now_seconds process sleep env running "
     "containers leader managers workers names nodes store token_for trace node_ls service_ls service_ps raft_ls "
     "term log why result verdicts html plot export save simulation hosts",

@@ -82,7 +82,8 @@ class Trial(NamedTuple):
         for recorded in result.trace.of(DrawMade):
             label, key, value = recorded.event
             choices[label, key] = value
-        return cls(result.seed, result.scenario, result.verdicts, entries, result.ended_at, choices)
+        verdicts = [v for v in result.verdicts if not v.is_untested]  # removing a fault always leaves some untested
+        return cls(result.seed, result.scenario, verdicts, entries, result.ended_at, choices)
 
     def state_of(self, name: str) -> State:
         """Return PASS also if the run has no such verdict."""
@@ -278,7 +279,7 @@ class CauseSearch:
         if original.sim_events > 2 * self.events_left:
             raise TooMuchWork  # it would hardly finish, even without gossip
         collect_finished_run()
-        result = self._run(scenario, seed, gossip=original.is_strict)  # only gossip shows that some faults hit
+        result = self._run(scenario, seed, gossip=original.is_strict)  # only gossip shows some caveats
         trial = Trial.of(replace(result, strict=original.strict, further_judge=original.further_judge))
         self.runs += 1
         self._progress(self.runs)

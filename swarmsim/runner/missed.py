@@ -1,17 +1,19 @@
-"""Finds the parts of an experiment that missed, and says what to write instead (docs/checks.md#warnings).
+"""Finds the expectations that a run did not test, and says what to write instead. `untested` makes them UNKNOWN.
 
-An expectation is untested if nothing happened that could have made it fail. So is a `running` or `serving` with `from`
-if neither `until` nor `duration` is set, and the run ends before a container has reached the end of its `run` time.
+An expectation is in doubt if its condition was never disturbed, or if an entry went wrong in one of these ways:
 
-A period that begins at `steady` leaves out earlier entries. A fault, or a command that stops containers, *began too
-early* if it came before that. One at 0s is taken to describe the conditions of the whole run.
+- A fault *misses*: it touches no service that an expectation names or needs, no manager, no node that an expectation
+  names, and no node to which requests are sent.
+- An entry *begins too early*: its `when` is true before any container runs, or it comes before the `steady` from which
+  the expectation counts. One at 0s is taken to describe the conditions of the whole run.
 
-An expectation is also untested if its period ends at a named moment that came before the first fault or command.
+It has been tested all the same if another entry hit its subject, or took away the leader. A fault *touches* a service
+if it hits one of its tasks or a node that has one, or had one when it was drained, or if the service has an outage
+while the fault is active.
 
-A fault *misses* if an expectation about a service lacks `nothing_happens`, and the fault touches neither a service that
-has an expectation nor one that such a service needs. It touches a service if it hits one of its tasks or a node that
-has one, or had one when it was drained, or if the service has an outage while the fault is active. A fault never misses
-if it hits a manager, a node that an expectation names, or a node to which requests are sent.
+An expectation is also untested if its period ends at a named moment that came before the first fault or command. So is
+a `running` or `serving` with `from` if neither `until` nor `duration` is set, and the run ends before a container has
+reached the end of its `run` time.
 """
 
 from __future__ import annotations
@@ -19,12 +21,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from swarmsim.analysis.checks import BoundExpectation, ScenarioBinding, Verdict
+from swarmsim.analysis.checks import BoundExpectation, ScenarioBinding, Verdict, related
 from swarmsim.analysis.checks.expectations.counters import why_requests_prove_nothing
 from swarmsim.analysis.checks.expectations.recoveries import REACHABLE_WITHIN
-from swarmsim.analysis.checks.warnings import CONDITION, EXPECTATION, TARGET, Unused
+from swarmsim.analysis.checks.warnings import EXPECTATION, Unused
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.entries import TimelineAction
+from swarmsim.analysis.history.step_function import FOREVER, Period
 from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.states import TaskState
@@ -40,27 +43,85 @@ if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
 
 MAX_NAMES = 4
+_ANY_COUNT = (0, None)  # `0..` only accepts harm, and cannot fail
 _IF_INTENDED = "if you expect no change, add nothing_happens: true"
 _OTHER_OUTAGES = "all outages are due to earlier or later entries; to judge them, remove `after`"
 
 
-def find_missed(scenario: Scenario, history: History, verdicts: Sequence[Verdict]) -> list[Unused]:
-    """Return a warning for each untested expectation, and for each other fault that missed."""
-    if not scenario.expect:
-        return []
-    expectations = ScenarioBinding(scenario, history).expectations()
-    warnings = list(_ended_at_early_moment(scenario, history, expectations))
-    early = {warning.subject for warning in warnings}
-    untested = early | {verdict.name for verdict in verdicts if verdict.undisturbed}
-    warnings += [
-        Unused(EXPECTATION, e.text, _why_untested(e, scenario, history), e.line)
-        for e in expectations
-        if e.text in untested - early
+def find_missed(
+    scenario: Scenario, history: History, verdicts: Sequence[Verdict], early: Sequence[Unused]
+) -> Iterator[Unused]:
+    """Yield the reasons why expectations that passed were not tested. `early` has each `when` that came too early."""
+    passed = {(verdict.name, verdict.line): verdict for verdict in verdicts if verdict.passed}
+    if not any((e.text, e.line) in passed for e in scenario.expect):
+        return
+    bound = ScenarioBinding(scenario, history).expectations()
+    yield from _ended_at_early_moment(scenario, history, bound)
+    too_early = {item.subject for item in early}
+    entries = [action for action in history.entries.actions if not action.error and action.label not in too_early]
+    missed = next(_missed_faults(scenario, history, bound), "")
+    for source, e in zip(scenario.expect, bound, strict=True):
+        verdict = passed.get((e.text, e.line))
+        if verdict is None or e.subject in ("convergence", "violates") or e.expected == _ANY_COUNT:
+            continue
+        if reason := _before_steady(source, history):
+            is_tested = _is_tested(e, _in_period(e, entries), scenario, history)
+        elif verdict.undisturbed:
+            reason = _why_untested(e, scenario, history)
+            needs_more = e.subject == "event" or e.property in ("lost", "uptime")  # than an entry in its period
+            is_tested = not needs_more and _is_tested(e, _in_period(e, entries), scenario, history)
+        elif early or (missed and e.subject == "service"):
+            reason = f"`{early[0].subject}` began too early: {early[0].reason}" if early else missed
+            is_tested = _is_tested(e, entries, scenario, history)
+        else:
+            is_tested = True
+        if not is_tested:
+            yield Unused(EXPECTATION, e.text, reason, e.line)
+    yield from _ended_before_exit(scenario, history)
+
+
+def _in_period(e: BoundExpectation, entries: Sequence[TimelineAction]) -> list[TimelineAction]:
+    """Return the entries that `after` names, and those that begin or end in the period that is judged."""
+    periods = [
+        Period(part.from_, part.until or FOREVER)
+        if part.after is None
+        else Period(part.after, part.after + (part.within[1] if part.within else part.restored_within or 0) + 1)
+        for part in e.parts()
     ]
-    passed = {verdict.name for verdict in verdicts if verdict.passed}
-    sources = [source for source in scenario.expect if source.text in passed - untested]
-    warnings += [*_before_steady(scenario, history, sources), *_ended_before_exit(scenario, history, sources)]
-    return warnings or list(_missed_faults(scenario, history, expectations))
+    named = {part.entry for part in e.parts()} - {""}
+    return [
+        entry
+        for entry in entries
+        if entry.label in named
+        or any(since <= at < until for since, until in periods for at in (entry.at, entry.ended_at or entry.at))
+    ]
+
+
+def _is_tested(e: BoundExpectation, entries: Sequence[TimelineAction], scenario: Scenario, history: History) -> bool:
+    """Return whether one of the entries hit the expectation's subject, or was under way when the leader was lost."""
+    entries = [
+        entry for entry in entries if entry.label or not isinstance(entry.event, StepSent)
+    ]  # not the first deploy
+    losses = [since for since, _ in history.without_leader]
+    if any(entry.at <= at <= (entry.ended_at or FOREVER) for entry in entries for at in losses):
+        return True
+    if e.subject == "service":
+        names = _tested_services(scenario, history, [e])
+        return not names or any(_hits_service(entry, names, history) for entry in entries)
+    if e.restored_within is not None:
+        return False
+    nodes = set(e.names) if e.subject == "node" else _managers(history)
+    hit = (entry.event.hit_nodes if isinstance(entry.event, FaultStarted) else entry.nodes for entry in entries)
+    return any(e.subject == "event" or not nodes.isdisjoint(names) for names in hit)
+
+
+def _hits_service(entry: TimelineAction, names: Sequence[str], history: History) -> bool:
+    if isinstance(entry.event, FaultStarted):
+        return entry.event.disturbs is not Disturbs.NOTHING and _touches(entry, names, history)
+    command, until = related.Disturbance(entry.at, entry), entry.ended_at or history.end
+    if command.disturbs is Disturbs.NOTHING or not related.had_effect(history, command):
+        return False
+    return any(related.to_service(name, history, command, until) for name in names)
 
 
 def _ended_at_early_moment(scenario: Scenario, history: History, bound: Sequence[BoundExpectation]) -> Iterator[Unused]:
@@ -77,26 +138,24 @@ def _ended_at_early_moment(scenario: Scenario, history: History, bound: Sequence
             yield Unused(EXPECTATION, e.text, f"{reason}; add at: {start} to `{written.entry}`", e.line)
 
 
-def _before_steady(scenario: Scenario, history: History, passed: Sequence[Expectation]) -> Iterator[Unused]:
+def _before_steady(e: Expectation, history: History) -> str:
+    """Describe a fault, or a command that stops containers, that the expectation leaves out because of `from: steady`."""
     steady_at = history.entries.steady_at
-    from_steady = [e for e in passed if e.from_ is not None and e.from_.anchor == STEADY]
-    if steady_at is None or not from_steady:
-        return
-    lines = {entry.label: entry.line for entry in scenario.timeline}
+    if steady_at is None or e.from_ is None or e.from_.anchor != STEADY:
+        return ""
     faults = _faults(history)
     for action in history.entries.actions:
         stops = isinstance(action.event, StepSent) and action.event.stops and not action.error
-        if 0 < action.at < steady_at and (stops or action in faults) and action.label in lines:
-            reason = f"`steady` came only at {format_seconds(steady_at)}, so `{from_steady[0].text}` leaves it out"
-            advice = f"write at: steady + {format_duration(action.at)}"
-            yield Unused(CONDITION, action.label, f"{reason}; {advice}", lines[action.label])
-            return
+        if 0 < action.at < steady_at and (stops or action in faults) and action.label:
+            reason = f"`{action.label}` began before `steady`, which came only at {format_seconds(steady_at)}"
+            return f"{reason}; write at: steady + {format_duration(action.at)}"
+    return ""
 
 
-def _ended_before_exit(scenario: Scenario, history: History, passed: Sequence[Expectation]) -> Iterator[Unused]:
+def _ended_before_exit(scenario: Scenario, history: History) -> Iterator[Unused]:
     if scenario.duration is not None:
         return
-    counts = (e for e in passed if e.subject == "service" and e.property in ("running", "serving", "started"))
+    counts = (e for e in scenario.expect if e.subject == "service" and e.property in ("running", "serving", "started"))
     for e in counts:
         has_period = e.from_ is not None or e.property == "started"
         if not has_period or e.until is not None or e.nothing_happens:
@@ -140,8 +199,8 @@ def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> 
     return f"no replica was lost in its period; add a fault such as kill: one of SERVICE; {_IF_INTENDED}"
 
 
-def _missed_faults(scenario: Scenario, history: History, expectations: Sequence[BoundExpectation]) -> Iterator[Unused]:
-    """Yield a warning for each fault that hit no watched node and touched no tested service."""
+def _missed_faults(scenario: Scenario, history: History, expectations: Sequence[BoundExpectation]) -> Iterator[str]:
+    """Describe each fault that hit no watched node and touched no tested service."""
     of_services = [e for e in expectations if e.subject == "service"]
     if all(e.nothing_happens for e in of_services):
         return
@@ -149,6 +208,8 @@ def _missed_faults(scenario: Scenario, history: History, expectations: Sequence[
     if not names:
         return
     watched = _watched_nodes(history, expectations)
+    counts_tasks = any(e.events and e.events.is_about_tasks for e in expectations)
+    counted = list(history.services.by_name) if counts_tasks else []
     entries = {entry.label: entry for entry in scenario.timeline}
     by_first_label: dict[str, list[TimelineAction]] = {}  # a repeated entry misses only if all its repetitions do
     for fault in _faults(history):
@@ -158,10 +219,9 @@ def _missed_faults(scenario: Scenario, history: History, expectations: Sequence[
     for label, faults in by_first_label.items():
         if any(_hits_host(fault, watched) for fault in faults):
             continue
-        if any(_touches(fault, names, history) for fault in faults):
+        if any(_touches(fault, [*names, *counted], history) for fault in faults):
             continue
-        reason = f"it {_describe_miss(faults[0], names, scenario, history)}; {_IF_INTENDED}"
-        yield Unused(TARGET, label, reason, entries[label].line)
+        yield f"`{label}` {_describe_miss(faults[0], names, scenario, history)}; {_IF_INTENDED}"
 
 
 def _tested_services(scenario: Scenario, history: History, of_services: Sequence[BoundExpectation]) -> list[str]:
@@ -178,9 +238,13 @@ def _tested_services(scenario: Scenario, history: History, of_services: Sequence
 def _watched_nodes(history: History, expectations: Sequence[BoundExpectation]) -> set[str]:
     """Return the nodes that an expectation names, the managers, and the nodes to which requests are sent."""
     watched = {name for e in expectations if e.subject == "node" for name in e.names}
-    watched.update(name for name, node in history.nodes.by_name.items() if any(node.member.values))
+    watched |= _managers(history)
     watched.update(name for client in history.trace.of(ClientStarted) for name in client.event.nodes)
     return watched
+
+
+def _managers(history: History) -> set[str]:
+    return {name for name, node in history.nodes.by_name.items() if any(node.member.values)}
 
 
 def _hits_host(fault: TimelineAction, nodes: set[str]) -> bool:

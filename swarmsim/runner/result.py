@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Container
+from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from math import isfinite
 from typing import TYPE_CHECKING, Any
 
 from swarmsim._compat import accepts_old_names
-from swarmsim.analysis.checks.warnings import COMPONENT, FAULT, MEMORY, SCENARIO, X_SIM, Unused, unread
+from swarmsim.analysis.checks.warnings import CONDITION, FAULT, MEMORY, SCENARIO, UNTESTED, X_SIM, Unused, unread
 from swarmsim.analysis.report.memory_limits import overcommitted
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import Duration, Micros, is_number, plain_value, read_duration
@@ -61,6 +62,15 @@ ENDED_BY_CALLBACK = "enough was seen"
 COMMAND_VERDICT = "command"
 
 
+class RunState(str):
+    """PASS, FAIL or UNKNOWN. Only PASS is true, so that `assert result.state` cannot pass by mistake."""
+
+    __slots__ = ()
+
+    def __bool__(self) -> bool:
+        return self == "PASS"
+
+
 @accepts_old_names
 @dataclass
 class Result:
@@ -107,26 +117,26 @@ class Result:
 
     @cached_property
     def unused(self) -> tuple[Unused, ...]:
-        """All warnings, such as about what was not tested: `.kind`, `.subject`, `.reason`, `.line`, `.text`.
+        """All warnings, such as about settings without effect: `.kind`, `.subject`, `.reason`, `.line`, `.text`.
 
-        `kind` is `fault`, `target`, `when`, `x-sim`, `name`, `command`, `set`, `expectation`, `component`,
-        `method`, `file`, `repeated`, `no-wait`, `unit`, `memory`, `program`, or `scenario` for a warning about
-        the file itself. JSON reports have them under the key `unused`.
+        `kind` is `fault`, `x-sim`, `name`, `command`, `set`, `method`, `file`, `repeated`, `no-wait`, `unit`, `memory`,
+        `program`, or `scenario` for a warning about the file itself. JSON reports have them under the key `unused`.
         """
-        missed = find_missed(self.scenario, self.history, self.standard_verdicts)
         harmless = set(self.scenario.harmless_remarks)
         warnings = [Unused(SCENARIO, text, "") for text in self.scenario.warnings if text not in harmless]
         warnings += [Unused(MEMORY, text, "") for text in overcommitted(self.scenario, self.trace)]
-        warnings += [*unused_settings(self.scenario, self.cluster), *self.unused_in_run]
-        warnings += [*unused_names(self.scenario, self.history), *unread(self.scenario.unread_files)]
-        if {e.nothing_happens for e in self.scenario.expect} == {True} or self.has_crash_point:
-            warnings = [w for w in warnings if w.kind != COMPONENT]  # the scenario may show that it stays idle
+        warnings += [*unused_settings(self.scenario, self.cluster), *self._without_effect]
+        warnings += unread(self.scenario.unread_files)
+        is_told = any(verdict.name == "timeline" for verdict in self.untested)  # that its faults hit nothing
+        hidden = (*UNTESTED, FAULT) if is_told else UNTESTED
+        return tuple({warning.subject: warning for warning in warnings if warning.kind not in hidden}.values())
+
+    @cached_property
+    def _without_effect(self) -> list[Unused]:
+        items = [*self.unused_in_run, *unused_names(self.scenario, self.history)]
         if self.early_violations:  # the run was stopped before these could have an effect
-            warnings = [w for w in warnings if w.kind not in (FAULT, X_SIM)]
-        by_subject = {
-            w.subject: w for w in warnings if w.kind != FAULT or not has_removed_a_route(w.subject, self.history)
-        }
-        return (*by_subject.values(), *(warning for warning in missed if warning.subject not in by_subject))
+            items = [item for item in items if item.kind not in (FAULT, X_SIM)]
+        return [item for item in items if item.kind != FAULT or not has_removed_a_route(item.subject, self.history)]
 
     @cached_property
     def sim_events(self) -> int:
@@ -179,8 +189,39 @@ class Result:
     @cached_property
     def verdicts(self) -> list[Verdict]:
         """A verdict for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
+        untested = {(verdict.name, verdict.line): verdict for verdict in self.untested}
+        verdicts = [untested.pop((verdict.name, verdict.line), verdict) for verdict in self._verdicts_if_tested]
+        return [*verdicts, *untested.values()]
+
+    @property
+    def failures(self) -> list[Verdict]:
+        """The verdicts that are FAIL or UNKNOWN."""
+        return [verdict for verdict in self.verdicts if not verdict.passed]
+
+    @cached_property
+    def untested(self) -> list[Verdict]:
+        """The verdicts that are UNKNOWN only because nothing has tested their subject."""
+        from .untested import untested_verdicts
+
+        if self.has_crash_point or self.early_violations or self.why_skipped:
+            return []
+        verdicts, early = self._verdicts_if_tested, [item for item in self.unused_in_run if item.kind == CONDITION]
+        missed = find_missed(self.scenario, self.history, verdicts, early)
+        return list(untested_verdicts(self.scenario, verdicts, [*self._without_effect, *missed]))
+
+    def as_if_tested(self, still: Container[str] = ()) -> Result:
+        """Return a copy in which only the verdicts named in `still` are untested, as when other runs test the rest."""
+        untested = [verdict for verdict in self.untested if verdict.name in still] if still else []
+        other = copy(self)
+        vars(other).pop("verdicts", None)
+        vars(other).pop("unused", None)
+        other.untested = untested
+        return other
+
+    @cached_property
+    def _verdicts_if_tested(self) -> list[Verdict]:
         if self.is_in_doubt:  # the doubt comes last, because some rules excuse an UNKNOWN but not a FAIL
-            return list(map(self._with_doubt, replace(self, is_in_doubt=False).verdicts))
+            return list(map(self._with_doubt, replace(self, is_in_doubt=False)._verdicts_if_tested))
         if self.why_skipped:
             from swarmsim.analysis.judging.verdicts import pinned_verdicts
 
@@ -350,14 +391,9 @@ class Result:
 
     @property
     def state(self) -> str:
-        """FAIL if any verdict fails, else UNKNOWN if any is unknown, else PASS (docs/running.md#exit-codes)."""
-        states = {str(v.state) for v in self.verdicts}
-        if "FAIL" in states:
-            return "FAIL"
-        if "UNKNOWN" in states:
-            return "UNKNOWN"
-        assert states <= {"PASS"}, f"the verdicts have the states {sorted(states)}"
-        return "PASS"
+        """FAIL if any verdict fails, else UNKNOWN if any is unknown, else PASS. Only PASS is true in a condition."""
+        states = {str(verdict.state) for verdict in self.verdicts}
+        return RunState(next((state for state in ("FAIL", "UNKNOWN") if state in states), "PASS"))
 
     @property
     def passed(self) -> bool:
@@ -381,7 +417,7 @@ class Result:
     @property
     def stamp(self) -> Stamp:
         """The header comment for saving this run as a session."""
-        return Stamp(SESSION, state=self.state, digest=self.digest)
+        return Stamp(SESSION, state=str(self.state), digest=self.digest)
 
     @property
     def again(self) -> str:

@@ -6,12 +6,11 @@ value counts as used if an act that reads it took place.
 
 A component is tested only by a run in which it *acts*. An `Orchestrator` is called in every run, so it acts only when a
 write of its own is committed and changes something. Any other component acts when a method that it overrides is called,
-except for an `Invariant` that asks about a service which the run never has. That warning is off only if every
-expectation has `nothing_happens`.
+except for an `Invariant` that asks about a service which the run never has.
 
-The absence of a warning is no proof. A network fault always counts as a hit if the scenario has requests or `needs`, or
-if it could have affected gossip that was not simulated, unless the run is strict. `eavesdrop` and a `clock` offset
-always count, and an `x-sim` value in a file is not reported if it equals the default. `test`, `sweep` and pytest show
+The absence of a warning is no proof. A network fault always counts as a hit if the scenario has requests or `needs`.
+`eavesdrop` and a `clock` offset always count, and an `x-sim` value in a file is not reported if it equals the default.
+ `test`, `sweep` and pytest show
 only the warnings that apply to every seed, and `explore` only those about components.
 """
 

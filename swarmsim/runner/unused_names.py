@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
-from swarmsim.analysis.checks.warnings import COMMAND, EXPECTATION, FAULT, NAME, TARGET, Unused
+from swarmsim.analysis.checks.warnings import COMMAND, EXPECTATION, FAULT, NAME, Unused
 from swarmsim.analysis.history.needed_nodes import meets
 from swarmsim.api.behaviour import is_misspelled_x_sim
 from swarmsim.api.constraints import parse_constraints
@@ -46,7 +46,7 @@ def _entries(scenario: Scenario, history: History) -> Iterator[Unused]:
     entries = {entry.label: entry for entry in scenario.timeline}
     for client in history.clients:
         if not client.sent and (entry := entries.get(client.event.entry)):
-            yield Unused(TARGET, entry.label, "it sent no request", entry.line)
+            yield Unused(FAULT, entry.label, "it sent no request", entry.line)
     if scenario.by_invariants and not scenario.keeps_standard_checks:
         for action in history.entries.actions:
             if action.error and (entry := entries.get(action.label)) and not getattr(entry.action, "refused", None):

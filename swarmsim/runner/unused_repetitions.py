@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from swarmsim.analysis.checks.warnings import REPEATED, TARGET, Unused
+from swarmsim.analysis.checks.warnings import EXPECTATION, REPEATED, Unused
 from swarmsim.scenario.language.selectors import SelectorList, TargetOf, flatten
 from swarmsim.scenario.language.time_refs import TimeRef
 from swarmsim.text import join_and
@@ -46,8 +46,12 @@ def unused_repetitions(scenario: Scenario, targets: Targets) -> Iterator[Unused]
         covered = {node for label in labels if (f"{label}.target", purpose) in named for node in targets.get(label, ())}
         left_out = dict.fromkeys(node for label in labels for node in targets.get(label, ()) if node not in covered)
         if suffix == "target" and left_out:
-            reason = f"it means only the first repetition, and leaves out {join_and(list(left_out), MAX_NAMES)}"
-            missed.append(Unused(TARGET, f"{key}: {text}", f"{reason}; {advice}", line))
+            reason = f"leaves out {join_and(list(left_out), MAX_NAMES)}; {advice}"
+            e = next((e for e in scenario.expect if e.line == line and purpose == (e.subject, e.property)), None)
+            if e is not None:
+                missed.append(Unused(EXPECTATION, e.text, f"`{text}` is only the first, and {reason}", line))
+            else:
+                missed.append(Unused(REPEATED, f"{key}: {text}", f"it {reason}", line))
         else:
             yield Unused(REPEATED, f"{key}: {text}", f"the last is `{labels[-1]}`; {advice}", line)
     yield from missed

@@ -106,6 +106,7 @@ class Scenario:
     seed: int
     #: `question`, `expectation` and `source` come from the comments at the top of the file.
     question: str
+    states_rule: bool  # its question is a `Rule:`, as in the files of the regression suite
     expectation: str
     source: str
     warnings: list[str]
@@ -168,6 +169,7 @@ class Scenario:
         self.origin = Origin(file, is_changed=True)
         header = header_comments(text)
         self.question = header.get("question") or header.get("rule", "")
+        self.states_rule = "rule" in header
         self.expectation = header.get("expect", "")
         self.source = header.get("source", "")
         time_limit = self._read_run_keys(problems)
@@ -423,7 +425,7 @@ class Scenario:
         """Build a scenario from `keys`, whose `changed` paths have no line. Keep the attributes that no key sets."""
         scenario = Scenario.from_parsed(keys, self.file, lines_except(self.line, changed), stack=stack)
         return scenario.copy_with(
-            **self._attributes("question", "expectation", "source", "assumed", "stamp", "recorded_end"),
+            **self._attributes("question", "states_rule", "expectation", "source", "assumed", "stamp", "recorded_end"),
             **self._attributes("is_stack_file", "assumed_roles", "is_name_assumed", "unread_files"),
             shape_reason=self.shape_reason if self.shape_reason and scenario.nodes == self.nodes else "",
             restored=tuple(rule for rule in self.restored if rule not in scenario.without),

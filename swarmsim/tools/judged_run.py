@@ -13,7 +13,6 @@ from functools import partial
 from typing import SupportsIndex
 
 from swarmsim._compat import accepts_old_names
-from swarmsim.analysis.checks.warnings import FAULT, TARGET
 from swarmsim.runner import live
 from swarmsim.runner import run as runner
 from swarmsim.runner.description import may_lose_routes
@@ -21,6 +20,7 @@ from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.arguments import check_callbacks, check_switches
 from swarmsim.scenario.options.seeds import read_seed
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.recorder import Recorded
 
 
@@ -81,7 +81,8 @@ def run(
 
 
 def _depends_on_skipped_gossip(result: Result) -> bool:
-    """A strict run fails if a fault missed. Only gossip can show that for a fault that affected nothing else."""
-    if not result.is_strict or result.cluster.spec.gossip or not may_lose_routes(result.scenario):
+    """Only gossip can show whether a fault that affected nothing else has tested anything."""
+    if result.cluster.spec.gossip or not may_lose_routes(result.scenario):
         return False
-    return result.assumes_hit or any(warning.kind in (FAULT, TARGET) for warning in result.unused)
+    has_link_fault = any(entry.action.disturbs is Disturbs.LINKS for entry in result.scenario.timeline)
+    return result.assumes_hit or (has_link_fault and bool(result.untested))

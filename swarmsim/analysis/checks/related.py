@@ -116,7 +116,7 @@ def last_related(history: History, related: Relation, after: Micros, change: Mic
     disturbances = history.derived(_disturbances)
     first, last = (bisect_right(disturbances, at, key=attrgetter("at")) for at in (after, change))
     for disturbance in reversed(disturbances[first:last]):
-        if related(history, disturbance, change) and _had_effect(history, disturbance):
+        if related(history, disturbance, change) and had_effect(history, disturbance):
             return disturbance
     return None
 
@@ -124,7 +124,7 @@ def last_related(history: History, related: Relation, after: Micros, change: Mic
 def beginnings(history: History, first: Micros, last: Micros) -> Iterator[Disturbance]:
     """Yield the entries that begin from `first` to `last` inclusive, and can disturb something."""
     started = (each for each in history.derived(_disturbances) if first <= each.at <= last and not each.is_end)
-    return (each for each in started if _had_effect(history, each))
+    return (each for each in started if had_effect(history, each))
 
 
 def _disturbances(history: History) -> list[Disturbance]:
@@ -173,7 +173,7 @@ def _part_behind(history: History, fault: TimelineAction, seq: int) -> TimelineA
     return parts.get(nodes[-1], fault) if nodes else fault
 
 
-def _had_effect(history: History, disturbance: Disturbance) -> bool:
+def had_effect(history: History, disturbance: Disturbance) -> bool:
     """Return False for a command that updates a node or service without changing any value, and otherwise True."""
     verb = disturbance.action.verb
     writes: Iterator[Recorded[events.ServiceChanged | events.NodeChanged]]

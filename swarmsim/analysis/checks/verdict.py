@@ -115,7 +115,7 @@ class Verdict:
     violations: tuple[Violation, ...] = field(default=(), repr=False)
     #: Under-replicated slots that *convergence* allows. They still count for the outcome of the run.
     tolerated: tuple[Violation, ...] = field(default=(), repr=False)
-    #: True if it passed only because nothing happened, and the scenario does not declare `nothing_happens`.
+    #: True if its condition was never disturbed, and the scenario does not declare `nothing_happens`.
     undisturbed: bool = field(default=False, repr=False)
     #: For a PASS: what it leaves out, such as unreachable replicas or a leader that cannot commit. `seen` includes it.
     caveat: str = field(default="", repr=False)
@@ -128,6 +128,7 @@ class Verdict:
     note: str = field(default="", repr=False)  # a part of `seen` for which `test` shows even a PASS of a controller
     sentence: str = field(default="", repr=False)  # for an expectation that passed: the measure and the limit
     exceeded_at: Micros | None = field(default=None, repr=False)  # for a count of events: when it became too high
+    is_untested: bool = field(default=False, repr=False)  # for UNKNOWN: it would pass, but nothing has tested it
     is_cut_short: bool = field(default=False, repr=False)  # for UNKNOWN: a violation ended the run while it was open
     counted: tuple[int, ...] = field(default=(), repr=False)  # for a count of the trace's events: the `seq` of each
 

@@ -1,7 +1,7 @@
 """Defines the warnings of a run (docs/checks.md#warnings). `Result.unused` lists them all, for every output.
 
-Most are about input that had no effect, and so was not tested; `unused*.py` and `missed.py` in `runner` find it. Some
-of these change a verdict with `--strict`.
+Most are about input that had no effect; `unused*.py` and `missed.py` in `runner` find it. `runner/untested.py` turns
+some of that into verdicts.
 """
 
 from __future__ import annotations
@@ -10,16 +10,14 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
-CONDITION, TARGET, COMPONENT, LOOP, NAME, COMMAND = "when", "target", "component", "loop", "name", "command"
+CONDITION, COMPONENT, LOOP, NAME, COMMAND = "when", "component", "loop", "name", "command"
 FILE, REPEATED, NO_WAIT, ROLLOUT, UNIT = "file", "repeated", "no-wait", "rollout", "unit"
 #: The subject of these is the whole warning: about the file, the nodes' memory, and the run of the user's program.
 SCENARIO, MEMORY, PROGRAM = "scenario", "memory", "program"
 #: The kinds that matter even if only one seed has them.
 _WITH_ANY_SEED = (MEMORY, PROGRAM, UNIT)
-#: The kinds that mean that the experiment missed, and so fail a run with `--strict`.
-MISSED = (FAULT, EXPECTATION, CONDITION, TARGET, COMPONENT)
-#: The kinds that `--strict` allows with `checks: invariants`, because they are normal in a generated scenario.
-NORMAL_IF_GENERATED = (FAULT, COMPONENT)
+#: The kinds that are no warnings in a run's report, because they make a verdict UNKNOWN.
+UNTESTED = (EXPECTATION, CONDITION, COMPONENT)
 _MESSAGE_BY_KIND = {
     FAULT: "hit nothing",
     X_SIM: "was not used",
@@ -33,7 +31,6 @@ _MESSAGE_BY_KIND = {
     NO_WAIT: "did not wait",
     REPEATED: "means only the first repetition",
     ROLLOUT: "was repeated without effect",
-    TARGET: "missed",
     COMPONENT: "was not tested",
     UNIT: "returned a number without a unit",
     LOOP: "wakes thousands of times a second",

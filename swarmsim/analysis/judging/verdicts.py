@@ -11,7 +11,6 @@ from ..checks.expectations.caveats import UNDECIDED, UNREACHABLE
 from ..checks.outcome import EXPECTED, Outcome
 from ..checks.verdict import INVARIANTS, PINS, STRICT, Broken
 from ..checks.violation import Violation, violation
-from ..checks.warnings import MISSED, NORMAL_IF_GENERATED
 from ..invariants.interference import is_own_disturbance
 from ..invariants.pins import is_excused_by_pin
 from ..invariants.result import FinishedRun
@@ -93,9 +92,6 @@ def _strict_problems(result: FinishedRun, verdicts: list[Verdict]) -> Iterator[t
             reason = "clients got no answer for longer; `reachable_within` would fail"
         text = f"`{verdict.name}` passed, but {reason}"
         yield text, violation(verdict.caveat_kind, "{text}", text=text, at=result.ended_at)
-    for warning in result.unused:
-        if warning.kind in MISSED and not (warning.kind in NORMAL_IF_GENERATED and result.scenario.by_invariants):
-            yield warning.text, violation("experiment-missed", "{text}", text=warning.text, at=result.ended_at)
 
 
 def _invariants_verdict(result: FinishedRun, others: list[Verdict]) -> list[Verdict]:

@@ -85,7 +85,7 @@ class RunRecord:
             output = [line.removeprefix("| ") for line in own.details]
             fields["controller"] = {"summary": own.seen, "restarts": result.restarts, "last_output": output}
             fields["controller"] |= {"note": own.note} if own.note else {}
-        return cls(spec, result.seed, result.state, reasons, strict=result.strict, **(fields | extra))
+        return cls(spec, result.seed, str(result.state), reasons, strict=result.strict, **(fields | extra))
 
     @classmethod
     def of_error(cls, spec: RunSpec, seed: int, error: Exception, **extra: Any) -> Self:

@@ -175,8 +175,8 @@ class PeriodKeys(ScenarioModel):
     nothing_happens: StrictBool = Field(
         default=False,
         description="You expect nothing to change. The state from before `after` is then enough for `reached_within`, "
-        "a `within` may stay true during an outage, and nothing warns that the expectation was never put "
-        "to the test. `test --mutate` leaves it out. If every expectation has it, a component need not act.",
+        "a `within` may stay true during an outage, and the expectation need not be tested. "
+        "`test --mutate` leaves it out. If any expectation has it, no fault need hit and no component need act.",
     )
 
 

@@ -147,7 +147,7 @@ def allowing_repair(item: dict[str, Any], broken: list[str]) -> dict[str, Any]:
             item = {"service": item["service"], "running": 0}  # any state will do
         for key in item.keys() & {"running", "completed"}:
             item = item | {key: f"{str(item[key]).partition('..')[0] or 0}.."}
-    # A repair can move the tasks of every service away from a fault, and a fault that misses fails a strict run.
+    # A repair can move the tasks of every service away from a fault, and the expectation is then untested.
     return item | {"nothing_happens": True}
 
 

@@ -1,0 +1,54 @@
+"""Makes a PASS that proves nothing UNKNOWN (docs/checks.md#a-test-must-test-something).
+
+That is an expectation which `missed` finds untested, a timeline whose faults all hit nothing, or a component that never
+acted. It is the last step of judging, so that commands with several runs can undo it for what another run has tested.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from swarmsim.analysis.checks import UNKNOWN, TimelineCheck, Verdict
+from swarmsim.analysis.checks.verdict import Explanation
+from swarmsim.analysis.checks.warnings import COMPONENT, EXPECTATION, FAULT, Unused
+from swarmsim.scenario.faults.base import Fault
+from swarmsim.trace.disturbs import Disturbs
+
+if TYPE_CHECKING:
+    from swarmsim.scenario.loader import Scenario
+
+
+def untested_verdicts(scenario: Scenario, verdicts: Sequence[Verdict], unused: Sequence[Unused]) -> Iterator[Verdict]:
+    """Yield the verdicts that replace those of the same name and line, or that are new."""
+    passed = {(verdict.name, verdict.line): verdict for verdict in verdicts if verdict.passed}
+    reasons = {(item.subject, item.line): item for item in reversed(unused) if item.kind == EXPECTATION}
+    expectations = [e for e in scenario.expect if (e.text, e.line) in reasons.keys() & passed and not e.nothing_happens]
+    for e in expectations:
+        yield _unknown(e.text, f"`{e.text}` was not tested", reasons[e.text, e.line].reason, e.line)
+    if any(e.nothing_happens for e in scenario.expect):
+        return
+    missed = [item for item in unused if item.kind == FAULT]
+    if missed and not expectations and (TimelineCheck.name, 0) in passed and _are_all_faults(missed, scenario):
+        advice = "change the fault, or add nothing_happens: true to an expectation"
+        headline = f"nothing was tested, as `{missed[0].subject}` hit nothing"
+        yield _unknown(TimelineCheck.name, headline, f"{missed[0].reason}; {advice}")
+    for item in (item for item in unused if item.kind == COMPONENT and not scenario.states_rule):
+        advice = "use a scenario in which it acts, or add nothing_happens: true to an expectation"
+        yield _unknown(item.subject, f"`{item.subject}` was not tested", f"{item.reason}; {advice}")
+
+
+def _are_all_faults(missed: Sequence[Unused], scenario: Scenario) -> bool:
+    """Return whether no fault is left. An image that is declared missing or private counts as one."""
+    faults = (entry for entry in scenario.timeline if isinstance(entry.action, Fault) and not entry.is_drawn)
+    labels = {entry.label for entry in faults if entry.action.disturbs is not Disturbs.NOTHING}
+    config = scenario.cluster
+    labels |= {f"cluster.images: {image}" for image, platforms in config.images.items() if platforms is None}
+    labels |= {f"cluster.private_images: {prefix}" for prefix in config.private_images}
+    return bool(labels) and labels <= {item.subject for item in missed}
+
+
+def _unknown(name: str, headline: str, reason: str, line: int = 0) -> Verdict:
+    explanation = Explanation(f"{headline}: {reason}")
+    seen = explanation.headline if name == TimelineCheck.name else f"not tested: {reason}"
+    return Verdict(name, UNKNOWN, seen, line, explanation=explanation, is_untested=True)
