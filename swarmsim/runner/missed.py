@@ -99,9 +99,7 @@ def _in_period(e: BoundExpectation, entries: Sequence[TimelineAction]) -> list[T
 
 def _is_tested(e: BoundExpectation, entries: Sequence[TimelineAction], scenario: Scenario, history: History) -> bool:
     """Return whether one of the entries hit the expectation's subject, or was under way when the leader was lost."""
-    entries = [
-        entry for entry in entries if entry.label or not isinstance(entry.event, StepSent)
-    ]  # not the first deploy
+    entries = [entry for entry in entries if entry.label or not isinstance(entry.event, StepSent)]  # skip the set-up
     losses = [since for since, _ in history.without_leader]
     if any(entry.at <= at <= (entry.ended_at or FOREVER) for entry in entries for at in losses):
         return True
@@ -139,7 +137,7 @@ def _ended_at_early_moment(scenario: Scenario, history: History, bound: Sequence
 
 
 def _before_steady(e: Expectation, history: History) -> str:
-    """Describe a fault, or a command that stops containers, that the expectation leaves out because of `from: steady`."""
+    """Describe a fault, or a command that stops containers, that `from: steady` leaves out."""
     steady_at = history.entries.steady_at
     if steady_at is None or e.from_ is None or e.from_.anchor != STEADY:
         return ""
