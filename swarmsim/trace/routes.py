@@ -101,8 +101,10 @@ class Routes:
         self._lossy: dict[str, FaultyLinks] = {}  # the nodes whose gossip packets are being lost
         self._was_lossy: dict[str, tuple[int, FaultyLinks]] = {}  # the seq with which that ended, and the fault
         self._came_up: dict[str, tuple[int, Collection[str]]] = {}  # task -> its seq, and the lossy nodes at that time
+        self.swarm = ""  # the ID of the newest swarm
         self.handlers: dict[type, Callable[[Recorded], None]] = {
             **dict.fromkeys(Partitions.EVENTS, self._on_network_changed),
+            events.ClusterChanged: self._on_cluster_changed,
             events.ObjectChanged: self._on_object_changed,
             events.ServiceChanged: self._on_service_changed,
             events.ContainerStarted: self._on_container_started,
@@ -235,6 +237,9 @@ class Routes:
         self._containers.pop(recorded.event.task, None)
         self.networks.pop(recorded.event.task, None)
         self._came_up.pop(recorded.event.task, None)
+
+    def _on_cluster_changed(self, recorded: Recorded) -> None:
+        self.swarm = recorded.event.id
 
     def _on_host_crashed(self, recorded: Recorded) -> None:
         if recorded.event.how == "power":

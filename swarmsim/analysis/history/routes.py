@@ -72,6 +72,7 @@ class ClientRoutes:
 
     def on_event(self, recorded: Recorded) -> Collection[str] | None:
         """Return the nodes to whose tasks the routes may have changed. None stands for all nodes."""
+        earlier_swarm = self.routes.swarm
         self.routes.on_event(recorded)
         e, kind = recorded.event, type(recorded.event)
         if kind in (events.AddressesLearned, events.AddressesDropped):
@@ -82,6 +83,8 @@ class ClientRoutes:
             return None
         if kind is events.SwarmReady:
             self._nodes = dict.fromkeys(reversed((*e.managers, *e.workers)))
+        elif earlier_swarm not in ("", self.routes.swarm):
+            self._nodes = {}  # the members of an earlier swarm are no clients of a new one
         elif kind is events.GossipStarted:
             self._nodes[e.node] = None
         elif kind in (events.HostCrashed, events.NodeLeft):
