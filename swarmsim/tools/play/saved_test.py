@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Generator, Iterator, Mapping, Sequence
+from copy import deepcopy
 from dataclasses import replace
 from math import ceil
 from pathlib import Path
@@ -21,6 +22,7 @@ from swarmsim.analysis.history.downtime import Downtime
 from swarmsim.analysis.history.missing import shortfall
 from swarmsim.analysis.history.reasons import Reason
 from swarmsim.analysis.history.step_function import StepFunction
+from swarmsim.analysis.judging.harm import find_harm
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, UpdateState
 from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import SwarmsimError
@@ -114,6 +116,9 @@ def make_test(played: Result, question: str, reads: list[str]) -> Generator[int,
     data["expect"] = [*own, *(allowing_repair(item, broken) for item in _expectations(results, bool(refusals), broken))]
     results = yield from runner.run(data, rounds_left=0)
     remarks = list(_left_broken(results))
+    if accepted := _accept_harm(data, results, broken):
+        results = yield from runner.run(data, rounds_left=0)
+        remarks.append(f"It accepts lasting harm with {join_and(accepted)}.")
     if any("nothing_happens" in expectation for expectation in data["expect"]):
         remarks.append("`nothing_happens` lets a service pass with the seeds on which it has no outage.")
     if reads:
@@ -185,6 +190,29 @@ def _left_broken(results: Sequence[Result]) -> Iterator[str]:
         harms = join_and([harm for harm in counts if counts[harm] == count], 4)
         seeds = "every seed" if count == len(results) else f"{count} of {len(results)} seeds"
         yield f"With {seeds}, {harms}; the test accepts that."
+
+
+def _accept_harm(data: ScenarioData, results: Sequence[Result], broken: list[str]) -> list[str]:
+    """Make the test accept the harm of all these runs, and describe each addition."""
+    stack, worst = results[0].scenario.stack, {}
+    for harm in sorted((harm for result in results for harm in find_harm(result)), key=lambda harm: -harm.lowest):
+        worst[harm.service, harm.kind] = harm
+    additions = []
+    for harm in worst.values():
+        name = stack.short_name(harm.service)
+        if not harm.service:
+            data["expect"].append({"convergence": "waived", "services": []})
+            additions.append("`convergence: waived`")
+        elif harm.condition:
+            key, _, value = harm.condition.partition(": ")
+            data["expect"].append(allowing_repair({"service": name, key: value}, broken))
+            additions.append(f"`{harm.condition}` for {name}")
+        elif any(spec.name == harm.service for spec in stack.services):  # `services` cannot extend a later deploy
+            services = data["services"] = deepcopy(data.get("services") or {})
+            x_sim = services.setdefault(name, {}).setdefault("x-sim", {})
+            x_sim["accept"] = [*as_list(x_sim.get("accept") or []), str(harm.causes[0])]
+            additions.append(f"`accept: {harm.causes[0]}` for {name}")
+    return additions
 
 
 def _lasting_harm(result: Result) -> Iterator[str]:

@@ -79,12 +79,27 @@ def test_a_repair_passes_and_more_harm_fails(case: str) -> None:
     action, played, repaired, worse = CASES[case]
     test = play(action, web=played)
 
-    assert ("strict: true" in test) == (case not in ("crash loop", "paused update"))
+    assert ("strict: true" in test) == (case != "paused update")
     assert "# Run: swarmsim test swarm-test.yaml --seeds 1..1\n" in test
     assert not failures(test, web=played)
     assert not failures(test, web=repaired, new=service())
     assert "a_new" in failures(test, web=played, new=service(NOWHERE))
     assert worse is None or failures(test, web=worse)
+
+
+@pytest.mark.parametrize("accept", [{}, {"accept": "no-route"}])
+def test_harm_that_no_expectation_accepts_is_accepted_for_its_service_only(accept: Keys) -> None:
+    db = {"image": "postgres:16", "x-sim": accept}
+    copies = db | {"deploy": {"replicas": 2}}
+    test = play({"scale": "db", "replicas": 2}, db=db)
+
+    assert "`accept: split-data` for db" in test
+    assert not failures(test, db=db)
+    assert failures(test, db=db, new=copies)
+
+
+def test_a_leader_that_stays_frozen_is_accepted() -> None:
+    assert not failures(play({"freeze": "m1"}, web=service()), web=service())
 
 
 def test_only_the_clients_that_failed_with_a_broken_service_may_fail() -> None:

@@ -65,6 +65,12 @@ def test_a_service_that_stays_down_is_expected_to_have_run_and_gets_a_remark() -
     assert "web does not recover" in remark
 
 
+def test_a_start_without_data_is_accepted_and_gets_a_remark() -> None:
+    test, remark = play({"update": "web", "force": True}, image="postgres:16")
+    assert {"service": "web", "starts_without_data": "0.."} in test["expect"]
+    assert "starts_without_data: 0.." in remark
+
+
 @pytest.mark.parametrize(
     ("deploy", "keys"),
     [({"mode": "replicated-job"}, "completed"), ({"restart_policy": {"condition": "none"}}, "after")],
