@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import RestartRefused, ServiceChanged
+from swarmsim.trace.events import ContainerExited, RestartRefused, ServiceChanged
 from .reasons import View
 from .services import ServiceHistory, should_run
 
@@ -70,6 +70,19 @@ def work_at_end(history: History, name: str) -> Work:
             available = max(available, sum(e is not None and e.now is TaskState.COMPLETE for e in newest))
         return Work(Ending.FINISHED if available >= desired else Ending.ENDED, available, desired)
     return Work(Ending.ENDED, min(available, service.running.now), desired)
+
+
+def exits_as_meant(history: History, name: str) -> bool:
+    """Return whether a one-off task has finished, or a service without a port is restarted after each clean exit."""
+    service = history.services.by_name[name]
+    spec = service.event
+    if spec is None or spec.condition != "any":
+        return work_at_end(history, name).ending is Ending.FINISHED
+    if not spec.ends_alone or spec.ports or spec.has_host_port or service.used_to_keep_running:
+        return False
+    exits = (task.latest.get(ContainerExited) for task in history.replicas.of(name).tasks)
+    last_exits = {ended.event.name: ended.event for ended in exits if ended is not None}
+    return bool(last_exits) and all(last.why == "exited" and last.code == 0 for last in last_exits.values())
 
 
 def _work_of_job(history: History, job: ServiceHistory) -> Work:

@@ -17,6 +17,7 @@ from ..checks.convergence.limits import MAX_COMPONENT_WAIT
 from ..checks.expectations.evaluation import EXPECTATION
 from ..checks.outcome import EXPECTED, Finding, Judgement, Outcome
 from ..checks.violation import Violation
+from ..history.endings import exits_as_meant
 from ..invariants.end_conditions import NODE_DOWN
 from ..invariants.interference import NODE_LEFT_UNAVAILABLE, is_being_moved, withheld_node
 from ..invariants.pins import is_excused_by_pin
@@ -71,7 +72,7 @@ def _with_reason_of_service(finding: Finding, findings: list[Finding]) -> Findin
 
 def explain(result: FinishedRun) -> Judgement:
     """Return the run's violations with their explanations, including those that need unmodified SwarmKit."""
-    findings = explain_each(result)
+    findings = [finding for finding in explain_each(result) if not _is_clean_exit(finding, result)]
     # `checks: compare` runs the scenario again with unmodified SwarmKit. That is slow, so a violation skips it.
     if not any(finding.outcome is Outcome.VIOLATION for finding in findings):
         findings += map(Finding.violation, result.compared())
@@ -87,6 +88,16 @@ def explain(result: FinishedRun) -> Judgement:
     disabled = Scope.of(result.scenario).disabled if result.scenario.by_invariants else ()
     judgement = Judgement.of(findings, disabled)
     return Judgement.of(_with_excuses(judgement.findings, result), disabled) if result.excused else judgement
+
+
+def _is_clean_exit(finding: Finding, result: FinishedRun) -> bool:
+    """Return whether a container is missing only because a one-off or periodic task has exited with 0, as meant."""
+    history, name = result.history, finding.problem.service
+    if result.scenario.by_invariants or finding.name not in ("keeps-exiting", "restart-policy"):
+        return False
+    if any(problem.service == name for verdict in result.standard_verdicts for problem in verdict.violations):
+        return False
+    return name in history.services.by_name and exits_as_meant(history, name)
 
 
 def is_excused(verdict: Verdict, result: FinishedRun) -> bool:

@@ -19,6 +19,7 @@ from ..checks.expectations.cause_texts import describe_duplicate
 from ..checks.harms import HarmKind
 from ..history import Downtime, History, View
 from ..history.downtime import MIN_UPTIME, time_at_lowest
+from ..history.endings import Ending, work_at_end
 from ..history.missing import describe_missing, shortfall
 from ..history.nodes import NodeHistory
 from ..history.requests import losses_by_service
@@ -77,6 +78,7 @@ def service_lines(
     unreachable = describe_unreachable(history)
     harmed = {*losses, *unreachable, *map(service_of, harmed_tasks), *(overlap.service for overlap in overlaps)}
     harmed |= affected_services(history)
+    harmed |= {name for name in no_downtime if (HarmKind.REPLICAS, name) in stated and _ends_short(history, name)}
     # A container that outlives its replacement usually comes with an outage. Otherwise nothing else would show it.
     twice = {d.service: d for d in reversed(history.duplicates) if d.is_abandoned and d.service in no_downtime}
     harmed |= twice.keys()
@@ -114,6 +116,14 @@ def service_lines(
     out += _unaffected_lines(history, unaffected)
     out += wrap_each(explain_old_addresses(history, history.end)[:MAX_LISTED_NAMES], "    ")
     return [Line(text) for text in [*out, *_warnings(history, missing_data, overlaps, stated, outside_volumes or {})]]
+
+
+def _ends_short(history: History, name: str) -> bool:
+    """Return whether a service lacks replicas without an outage: it never had a task, or has exited with 0 for good."""
+    service, work = history.services.by_name[name], work_at_end(history, name)
+    if service.mode == "global" and not history.replicas.of(name).tasks:
+        return True
+    return work.ending is Ending.ENDED and work.is_short and not service.is_job
 
 
 def _outage_lines(history: History, name: str, is_end_stated: bool, settings: Settings | None) -> list[str]:
