@@ -50,7 +50,7 @@ CASES = {
     "per": Case("web", "FAIL", CRASH | expecting(running="1..", per="zone")),
     "no-node": Case("convergence", "FAIL", NO_NODE),
     "too-short": Case("convergence", "UNKNOWN", CRASH | {"duration": "12s"}),
-    "left-empty": Case("convergence", "PASS", KILL | web(deploy={"restart_policy": {"condition": "none"}})),
+    "left-empty": Case("harm", "FAIL", KILL | web(deploy={"restart_policy": {"condition": "none"}})),
     "no-leader": Case("convergence", "FAIL", {"cluster": {"managers": 2}, "timeline": [{"at": "10s", "crash": "m2"}]}),
     "never-fired": Case("timeline", "UNKNOWN", {"timeline": [NEVER]}),
     "not-refused": Case("timeline", "FAIL", {"timeline": [{"at": "10s", "drain": "w1", "refused": "no"}]}),

@@ -164,22 +164,21 @@ def test_a_late_crash_counts_although_the_old_version_ended_too(new: Keys, durat
     assert next((verdict.state for verdict in result.verdicts if verdict.name == "applications"), "PASS") == state
 
 
-def test_a_strict_run_fails_a_service_that_an_expected_pause_leaves_down() -> None:
+def test_an_expected_pause_accepts_the_replicas_that_it_leaves_down() -> None:
     deploy = {"replicas": 1, "restart_policy": {"max_attempts": 1}}
 
-    result = run(RELEASE, deploy=deploy, expect=[PAUSED], strict=True)
-
-    assert [problem.kind for verdict in result.verdicts for problem in verdict.violations] == ["service-left-down"]
+    assert run(RELEASE, deploy=deploy, expect=[PAUSED]).passed
+    assert not run(RELEASE, deploy=deploy, expect=[PAUSED, {"service": "web", "running": "1.."}]).passed
 
 
 def test_a_broken_release_that_is_rolled_back_passes() -> None:
     assert run(RELEASE, {"at": "30s", "rollback": "web"}).passed
 
 
-def test_a_service_that_has_used_up_its_attempts_passes_only_without_a_release() -> None:
+def test_a_service_that_has_used_up_its_attempts_converges_only_without_a_release() -> None:
     deploy = {"replicas": 1, "restart_policy": {"max_attempts": 1}}
 
-    assert run(deploy=deploy, web={"x-sim": CRASH}).passed
+    assert [v.name for v in run(deploy=deploy, web={"x-sim": CRASH}).verdicts if not v.passed] == ["harm"]
     assert fails_convergence(run(RELEASE, deploy=deploy))
 
 

@@ -131,9 +131,11 @@ def test_only_a_containers_own_exit_is_exempt() -> None:
 
 def test_a_task_of_an_exiting_service_must_be_placed_and_accepted() -> None:
     def pending() -> Story:
-        return Story().service(ends_alone=True).task("t1", S.PENDING)
+        has_run = Story().service(ends_alone=True).task("t0", S.RUNNING).task("t0", S.COMPLETE, desired=S.SHUTDOWN)
+        return has_run.task("t1", S.PENDING)
 
     assert watched(pending()).converged
+    assert not watched(Story().service(ends_alone=True).task("t1", S.PENDING)).converged  # its slot has never run
     assert not watched(pending().add(TaskNotPlaced("t1", "web.1", "no suitable node"))).converged
     assert not watched(pending().task("t1", S.REJECTED)).converged
 

@@ -153,7 +153,7 @@ def test_a_node_that_is_down_before_the_run_is_not_missed() -> None:
 def test_a_service_that_never_ran_was_not_restored(expect: Any) -> None:
     result = run([CRASH | {"for": "30s"}], expect, deploy={"placement": {"constraints": ["node.labels.egde == y"]}})
 
-    assert result.state == "UNKNOWN"
+    assert [verdict.state for verdict in result.verdicts if not verdict.passed] == ["UNKNOWN", "FAIL"]  # and harm
     assert "node.labels.egde == y" in result.verdicts[0].seen
     assert [warning.kind for warning in result.unused] == ["scenario"]  # about the constraint
 

@@ -39,6 +39,10 @@ def strict_text(result: swarmsim.Result) -> str:
     return next((verdict.seen for verdict in replace(result, strict=True).verdicts if verdict.name == "strict"), "")
 
 
+def harms(result: swarmsim.Result) -> list[str]:
+    return [problem.kind for verdict in result.verdicts if verdict.name == "harm" for problem in verdict.violations]
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 5))
 @pytest.mark.parametrize("fault", [{"crash": "one of workers"}, {"partition": "one of workers", "for": "60s"}])
@@ -120,26 +124,24 @@ NEVER_RESTARTED = {"deploy": {"replicas": 3, "restart_policy": {"condition": "no
 POWER_CUT = [{"at": "steady + 5s", "crash": "workers", "for": "30s"}]
 
 
-def test_strict_fails_if_a_fault_leaves_a_service_without_any_replica() -> None:
+def test_a_run_fails_if_a_fault_leaves_a_service_without_any_replica() -> None:
     result = run(NEVER_RESTARTED, POWER_CUT)
 
-    assert result.passed
-    assert "web has no replica" in strict_text(result)
-    assert "because of `crash w1, w2, w3`: 3 not restarted" in strict_text(result)
+    assert (result.state, harms(result)) == ("FAIL", ["too-few-replicas"])
 
 
 @pytest.mark.parametrize(
     ("web", "timeline", "expect"),
     [
         (THREE, POWER_CUT, []),
-        (NEVER_RESTARTED, [{"at": "steady + 5s", "crash": "w1", "for": "30s"}], []),
+        (NEVER_RESTARTED, [{"at": "steady + 5s", "crash": "w1", "for": "30s"}], [{"running": "1.."}]),
         (NEVER_RESTARTED, POWER_CUT, [{"running": 0}]),
         (THREE, [{"at": "steady + 5s", "scale": "web", "replicas": 0}], []),
     ],
-    ids=["the replicas come back", "some are left", "the scenario expects it", "none is desired"],
+    ids=["the replicas come back", "enough are left", "the scenario expects it", "none is desired"],
 )
 def test_strict_allows_a_service_that_is_not_unexpectedly_down(web: Data, timeline: list[Data], expect: Any) -> None:
-    assert strict_text(run(web, timeline, *expect)) == ""
+    assert run(web, timeline, *expect, strict=True).passed
 
 
 @pytest.mark.parametrize(("end", "text"), [("3m", "2 not restarted"), ("101s", "1 not restarted")])
@@ -270,12 +272,12 @@ def test_strict_does_not_blame_an_old_fault_if_the_run_ends_just_after_an_exit()
     assert strict_text(result) == ""
 
 
-def test_strict_fails_if_a_release_leaves_no_container_running() -> None:
+def test_a_run_fails_if_a_release_leaves_no_container_running() -> None:
     web = {"deploy": {"restart_policy": {"condition": "on-failure"}}}
     release = {"at": "20s", "update": "web", "image": "web:2", "x-sim": {"run": "10s", "exit": 0}}
 
-    assert "web has no replica" in strict_text(run(web, [release], duration="2m"))
-    assert strict_text(run(web | {"x-sim": {"run": "2s"}}, [release], duration="2m")) == ""
+    assert harms(run(web, [release], duration="2m")) == ["too-few-replicas"]
+    assert run(web | {"x-sim": {"run": "2s"}}, [release], duration="2m", strict=True).passed
 
 
 @pytest.mark.parametrize(("condition", "state"), [("none", "FAIL"), ("any", "PASS")])
@@ -327,7 +329,10 @@ def test_a_run_waits_for_the_last_container_of_a_release_that_finishes_for_good(
     web = {"deploy": {"replicas": 2, "restart_policy": {"condition": "on-failure"}}}
     release = {"at": "10s", "update": "web", "image": "web:2", "x-sim": {"run": "3s"}}
 
-    assert "web has no replica" in strict_text(run(web, [release], {"restored_within": "30s"}))
+    result = run(web, [release], {"restored_within": "30s"})
+
+    assert states(result) == ["FAIL"]
+    assert result.history.services.by_name["web"].running.now == 0
 
 
 def test_the_recovery_of_a_job_is_unknown_and_names_the_right_expectation() -> None:
@@ -364,7 +369,9 @@ def test_a_pass_has_a_caveat_if_a_service_that_kept_running_now_finishes(before:
 def test_the_last_block_of_a_strict_run_explains_the_verdict_that_is_unknown() -> None:
     web = {"deploy": {"replicas": 2, "restart_policy": {"condition": "none"}}}
 
-    result = run(web, [{"at": "10s", "kill": "web.1"}], {"restored_within": "30s", "from": "20s"}, strict=True)
+    expect = {"restored_within": "30s", "from": "20s"}, {"running": "1.."}
+
+    result = run(web, [{"at": "10s", "kill": "web.1"}], *expect, strict=True)
 
     assert [str(failure.verdict.state) for failure in find_failures(result)] == ["UNKNOWN", "FAIL"]
 
@@ -375,3 +382,11 @@ def test_the_block_of_a_strict_run_has_the_cause_of_an_unreachable_service() -> 
     result = run(THREE | {"ports": ["80:80"]}, timeline, {"restored_within": "30s"}, strict=True)
 
     assert "could not always reach web for 120.0 s" in find_failures(result)[0].explanation.text
+
+
+@pytest.mark.parametrize("policy", [{"condition": "none"}, {"delay": "60s"}, {"delay": "30s"}])
+@pytest.mark.parametrize(("code", "outcome"), [(0, "recovered"), (1, "unsatisfiable")])
+def test_a_task_that_exits_with_0_as_meant_leaves_nothing_unsatisfied(policy: Data, code: int, outcome: str) -> None:
+    web = {"deploy": {"restart_policy": policy}, "x-sim": {"run": "2s", "exit": code}}
+
+    assert run(web, [], duration="200s").outcome == outcome

@@ -82,14 +82,17 @@ def test_a_short_gap_in_an_outage_is_not_described_as_lost_requests() -> None:
     assert "requests" not in answer.caveat
 
 
-@pytest.mark.parametrize(("is_healed", "length"), [(True, "lasted 40.0 s"), (False, "is not over after 90.0 s")])
-def test_a_crash_loop_lasts_for_clients_until_they_reach_the_new_version(is_healed: bool, length: str) -> None:
+@pytest.mark.parametrize("is_healed", [True, False])
+def test_a_crash_loop_lasts_for_clients_until_they_reach_the_new_version(is_healed: bool) -> None:
     story = RecoveryStory(1, **EXITS_ALONE).at(10).loses(why="exited").at(12).gains().at(22).loses(why="exited")
     story.update(template="t2", ends_alone=False).at(23).partition("w1", "4789").at(24).gains()
     if is_healed:
         story.at(50).ends("partition")
 
-    assert f"that began at 10.0 s (its containers keep exiting) {length};" in story.judge(restored(20)).caveat
+    caveat = story.judge(restored(20)).caveat
+
+    assert ("that began at 10.0 s (its containers keep exiting) lasted 40.0 s;" in caveat) == is_healed
+    assert bool(caveat) == is_healed  # a service that stays unreachable fails the check *harm* instead
 
 
 def test_a_pass_says_if_the_run_ended_before_the_replicas_were_reachable() -> None:

@@ -35,7 +35,7 @@ def run(service: dict[str, Any], policy: dict[str, Any], mode: str = "replicated
 def test_a_swarm_that_uses_up_its_attempts_converges(service: Any, mode: str, length: Any) -> None:
     result = run(service, {"condition": "on-failure", "max_attempts": 8}, mode, **length)
 
-    assert result.passed
+    assert [verdict.name for verdict in result.verdicts if not verdict.passed] == ["harm"]
     assert result.outcome != "recovered"
 
 
@@ -63,7 +63,7 @@ TWO_CRASHES = [{"at": "10s", "crash": "w1", "for": "1s"}, {"at": "100s", "crash"
 def test_a_global_service_converges_if_its_node_returns_without_attempts() -> None:
     result = run({}, {"max_attempts": 1}, "global", timeline=TWO_CRASHES)
 
-    assert result.passed
+    assert [verdict.name for verdict in result.verdicts if not verdict.passed] == ["harm"]
     assert result.judgement.name == "attempts-used-up"
 
 

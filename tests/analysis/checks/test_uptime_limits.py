@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+import swarmsim
 from swarmsim.analysis.checks.expectations import caveats
 from swarmsim.analysis.checks.expectations.evaluation import evaluate
 from swarmsim.analysis.checks.verdict import BoundExpectation, Verdict
@@ -28,6 +29,7 @@ def judge(history: History, limit: str = "90%", **keys: Any) -> Verdict:
 
 
 def without_duration(story: OutageStory, limit: str = "90%", **keys: Any) -> Verdict:
+    story.at(100).add(ev.RunEnded(ev.ALL_DECIDED))
     return judge(story.history(), limit, until=None, **keys)
 
 
@@ -106,6 +108,19 @@ def test_without_an_end_a_service_that_has_recovered_fails_only_a_limit_of_100(l
 @pytest.mark.parametrize(("limit", "state"), [("1%", "FAIL"), ("0%", "PASS")])
 def test_without_an_end_a_service_that_stays_down_meets_only_a_limit_of_0(limit: str, state: str) -> None:
     assert without_duration(OutageStory().at(99).kill().give_up(), limit).state == state
+
+
+@pytest.mark.parametrize(("keys", "state"), [({}, "FAIL"), ({"stop_at": "1h"}, "UNKNOWN")])
+def test_a_service_is_known_to_stay_down_only_if_the_run_ends_by_itself(keys: dict[str, str], state: str) -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1},
+        services={"web": {"image": "web:1", "deploy": {"restart_policy": {"condition": "none"}}}},
+        timeline=[{"at": "10s", "kill": "web.1"}],
+        expect=[{"service": "web", "uptime": "50%"}],
+        **keys,
+    )
+
+    assert swarmsim.run(scenario).verdicts[0].state == state
 
 
 def test_without_an_end_a_leader_that_stays_away_fails() -> None:
@@ -216,10 +231,10 @@ def test_the_time_at_0_replicas_is_a_caveat() -> None:
 
 
 def test_a_certain_caveat_outweighs_one_that_a_longer_run_may_remove() -> None:
-    history = turned_off().history(starts_without_data={"web": [us(30)]})
+    history = turned_off().history(unsafe_data={"web": "web splits its data"})
 
     assert without_duration(turned_off()).caveat_kind == caveats.UNDECIDED
-    assert judge(history, until=None).caveat_kind == caveats.NO_DATA
+    assert judge(history, until=None).caveat_kind == caveats.UNSAFE_DATA
 
 
 def test_unsafe_data_is_a_caveat_only_for_the_services_that_rely_on_it() -> None:

@@ -240,7 +240,7 @@ def test_the_crash_matrix_does_not_call_an_empty_slot_recovered() -> None:
 
     result = run(web, {"at": "10s", "crash": "w1", "for": "30s"}, checks="standard")
 
-    assert result.passed
+    assert [verdict.name for verdict in result.verdicts if not verdict.passed] == ["harm"]
     assert matrix.recovery_of(result) is matrix.CrashOutcome.LOST
 
 

@@ -24,6 +24,7 @@ WEB = {"image": "web:1", "ports": ["80:80"], "deploy": {"replicas": 3}}
 PINNED = {"image": "web:1", "ports": ["81:80"], "deploy": ON_W1}
 DB = {"image": "postgres:16", "volumes": ["data:/var/lib/postgresql/data"], "x-sim": {"starts_on": "w1"}}
 FRAGILE = {"image": "web:1", "deploy": {"replicas": 3, "restart_policy": {"condition": "none"}}}
+ANY_DATA = {"service": "db", "starts_without_data": "0..", "from": "1s"}
 CRASH = {"at": "10s", "crash": "w1", "for": "40s"}
 CLIENT = {"at": "8s", "request": "web", "rate": "5/s", "for": "20s"}
 
@@ -46,12 +47,13 @@ def lines_of(result: swarmsim.Result) -> list[str]:
     [
         ({"web": WEB}, [], [Kind.FEWER]),
         ({"web": PINNED}, [], [Kind.DOWN]),
-        ({"web": WEB, "db": DB}, [], [Kind.DATA, Kind.DOWN]),
-        ({"web": FRAGILE, "db": DB}, [], [Kind.DATA, Kind.MISSING]),
+        ({"web": WEB, "db": DB}, [], [Kind.DOWN, Kind.FEWER]),
+        ({"web": WEB, "db": DB}, [ANY_DATA], [Kind.DATA, Kind.DOWN]),
+        ({"web": FRAGILE, "db": DB}, [], [Kind.MISSING, Kind.DOWN]),
         ({"web": WEB}, [{"service": "web", "restored_within": "1m"}], []),
         ({"web": PINNED}, [{"service": "web", "restored_within": "1m"}], [Kind.DOWN]),
         ({"db": DB}, [{"service": "db", "starts_without_data": 0}], [Kind.DOWN]),
-        ({"db": DB}, [{"service": "db", "starts_without_data": 0, "until": "10s"}], [Kind.DATA, Kind.DOWN]),
+        ({"db": DB}, [{"service": "db", "starts_without_data": 0, "from": "1s"}], [Kind.DATA, Kind.DOWN]),
     ],
 )
 def test_the_impact_is_the_worst_two_kinds_that_the_answer_does_not_state(

@@ -122,7 +122,7 @@ def test_the_figure_begins_with_the_entry_point_and_cuts_no_label():
 
 
 def test_a_longer_outage_has_a_higher_mark_in_the_figure():
-    down = next(p for p in site().plot().axes[1].patches if p.get_facecolor()[:3] == to_rgb(status.DOWN.color))
+    down = next(p for p in site().plot().axes[2].patches if p.get_facecolor()[:3] == to_rgb(status.DOWN.color))
     sizes = sorted(tuple(numpy.ptp(bar[:4], axis=0)) for bar in down.get_path().vertices.reshape(-1, 5, 2))
     assert sizes[-1][1] > 2 * sizes[0][1]  # the heights of the widest and the narrowest mark
 

@@ -233,14 +233,15 @@ def test_an_expectation_about_who_leads_mentions_that_it_cannot_commit_but_has_n
     assert not verdict.caveat
 
 
-def test_convergence_has_a_caveat_if_its_leader_cannot_commit_at_the_end() -> None:
+def test_a_run_fails_if_its_leader_cannot_commit_at_the_end() -> None:
     frozen, thawed = (
         run([{"at": "10s", "freeze": "m1"} | lasts], {"convergence": "1m"}) for lasts in ({}, {"for": "2s"})
     )
 
-    assert frozen.verdicts[0].caveat.endswith("from 10.0 s, because of `freeze m1`")
-    assert (frozen.state, replace(frozen, strict=True).state) == ("PASS", "FAIL")
-    assert not thawed.verdicts[0].caveat
+    [harm] = (verdict for verdict in frozen.verdicts if not verdict.passed)
+    assert (harm.name, harm.state) == ("harm", "FAIL")
+    assert harm.seen.endswith("from 10.0 s, because of `freeze m1`")
+    assert replace(thawed, strict=True).passed
 
 
 @pytest.mark.parametrize(

@@ -101,11 +101,11 @@ def test_an_outage_that_never_ends_is_mentioned_after_the_first() -> None:
     assert "40.0 s lasted to the end of the run" in text
 
 
-def test_the_block_says_that_steady_does_not_wait_for_a_container_with_a_run_time() -> None:
+def test_steady_waits_for_a_container_with_a_run_time() -> None:
     services, expect = {"web": replicas(3) | {"x-sim": {"run": "5m"}}}, {"service": "web", "running": 3, "until": "30s"}
 
-    assert "write `from: steady + 5s`" in block(run(services, [], expect | {"from": "steady"}))
-    assert run(services, [], expect | {"from": "steady + 5s"}).passed
+    assert run(services, [], expect | {"from": "steady"}).passed
+    assert not run(services, [], expect | {"from": "1s"}).passed
 
 
 def test_the_waiver_is_suggested_only_if_the_scenario_expects_the_last_state() -> None:

@@ -7,6 +7,8 @@ import re
 import swarmsim
 from swarmsim.analysis.report.page import footer_lines
 
+NEVER_RESTARTED = {"restart_policy": {"condition": "none"}}
+
 
 def last_lines(**deploy: object) -> str:
     scenario = swarmsim.Scenario(
@@ -15,7 +17,7 @@ def last_lines(**deploy: object) -> str:
         timeline=[{"at": "10s", "kill": "nightly.1"}],
     )
     result = swarmsim.run(scenario, seed=1)
-    assert result.passed
+    assert result.passed == (deploy != NEVER_RESTARTED)
     return "\n".join(line.text for line in footer_lines(result, None))
 
 
@@ -26,7 +28,7 @@ def test_footer_reports_the_outage_of_a_long_restart_delay() -> None:
 
 
 def test_footer_reports_an_outage_that_lasts_until_the_end() -> None:
-    text = last_lines(restart_policy={"condition": "none"})
+    text = last_lines(**NEVER_RESTARTED)
 
     assert "nightly was down for " in text
     assert "nightly ends with 0 of 1 replica" in text
