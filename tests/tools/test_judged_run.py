@@ -9,13 +9,13 @@ import pytest
 import swarmsim
 from tests.support.command import Command
 
+#: It accepts all harm, so that only the check of `--failure` fails.
+SHRINK = "shrink db.yml --failure update --set checks=invariants"
+
 
 @pytest.fixture(autouse=True)
 def stack(command: Command) -> None:
     Path("db.yml").write_text("services: {db: {image: 'postgres:16'}}")
-    # The expectation accepts the harm, so that only the check of `--failure` fails.
-    expect = "[{service: db, starts_without_data: 0..}]"
-    Path("lax.yml").write_text(f"{{stack: db.yml, cluster: {{managers: 1}}, expect: {expect}}}")
 
 
 def test_the_python_tools_see_the_lost_data() -> None:
@@ -41,9 +41,9 @@ def test_python_takes_strict_as_the_commands_do() -> None:
 
 
 def test_a_shrunk_file_fails_with_the_printed_command(command: Command) -> None:
-    again = "run lax.small.yaml --failure update --seed 1"
+    again = "run db.small.yaml --failure update --seed 1"
 
-    assert f"again: swarmsim {again}" in command("shrink lax.yml --failure update --crash w1@1s+1s").out
+    assert f"again: swarmsim {again}" in command(f"{SHRINK} --crash w1@1s+1s").out
     assert "FAIL: survives update" in command(f"{again} --quiet").out
 
 
@@ -51,7 +51,7 @@ def test_a_shrunk_file_fails_with_the_printed_command(command: Command) -> None:
     ("option", "message"), [("--regression", "a regression test would pass"), ("--set duration=5m", "could not take")]
 )
 def test_shrink_writes_no_file_that_would_not_repeat_the_failure(command: Command, option: str, message: str) -> None:
-    ran = command(f"shrink lax.yml --failure update {option}")
+    ran = command(f"{SHRINK} {option}")
 
     assert ran.code == 2
     assert message in ran.text
