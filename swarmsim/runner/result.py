@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Container
 from copy import copy
 from dataclasses import dataclass, field, replace
-from functools import cached_property, partial
+from functools import cache, cached_property, partial
 from math import isfinite
 from typing import TYPE_CHECKING, Any
 
@@ -151,6 +151,8 @@ class Result:
         with infrequent_gc():
             history = History(self.trace, self.desired_only)
         history.without_entries_from = partial(self._without_entries_from, {})
+        if self.scenario.duration is None and self.runner is not None and self.why_ended != ENDED_BY_CALLBACK:
+            history.with_duration = cache(self._with_duration)
         return history
 
     @cached_property
@@ -175,6 +177,9 @@ class Result:
             alone = self.run_variant(self.scenario.copy_with(no_entries_from=at), self.seed)
             known[at] = replace(alone, desired_only=self.desired_only).history
         return known.get(at)
+
+    def _with_duration(self, duration: Micros) -> History:
+        return self.run_variant(self.scenario.copy_with(duration=duration), self.seed).history
 
     @property
     def container_specs(self) -> dict[str, ContainerSpec]:

@@ -113,6 +113,8 @@ class History:
         self.entries = EntryHistory()
         #: Repeats the run, and lets no entry begin from the given time on. Returns None if that cannot be done.
         self.without_entries_from: Callable[[Micros], History | None] = lambda at: None
+        #: Repeats a run that had no `duration` with this one. It is None if the run had one, or cannot be repeated.
+        self.with_duration: Callable[[Micros], History] | None = None
         self.places: dict[PlaceQuery, Places] = {}  # filled by `places.places_of`
         self._handlers: dict[type, list[Callable[[Recorded], None]]] = {
             events.SwarmReady: [self._on_ready],

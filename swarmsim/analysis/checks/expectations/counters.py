@@ -15,6 +15,7 @@ from ..verdict import FAIL, PASS, UNKNOWN, BoundExpectation, Explanation, format
 from .answer import Answer, Gap, Property, counts_of, describe_timing, describe_wanted, empty_period, service_in
 from .cause_texts import describe_ignored_faults
 from .caveats import UNREACHABLE
+from .due_events import unless_due
 
 
 class EventCount(Property):
@@ -24,7 +25,7 @@ class EventCount(Property):
         return list(getattr(service_in(e, history), e.property))
 
     def judge(self, e: BoundExpectation, history: History, end: Micros) -> Answer:
-        return judge_count(e, self.times(e, history), end)
+        return unless_due(judge_count(e, self.times(e, history), end), e, history, self.times)
 
     def explain(self, e: BoundExpectation, answer: Answer, history: History) -> Explanation:
         from .counter_texts import explain_count

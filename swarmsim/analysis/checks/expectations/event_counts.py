@@ -13,6 +13,7 @@ from swarmsim.trace.recorder import Recorded
 from ..verdict import PASS, BoundExpectation, Counts, Explanation, format_counts
 from .answer import Answer, counts_of, describe_timing
 from .counters import EventCount, judge_count
+from .due_events import unless_due
 
 
 class TraceEvents(EventCount):
@@ -23,6 +24,7 @@ class TraceEvents(EventCount):
         in_period = _in_period(e, history, end)
         counted = [recorded for recorded in in_period if e.events.matches(recorded.event)]
         answer = judge_count(e, [recorded.at for recorded in counted], end)._replace(counted=tuple(counted))
+        answer = unless_due(answer, e, history, self.times)
         if answer.state is not PASS:
             return answer
         n, others = len(counted), len(in_period) - len(counted)
