@@ -15,6 +15,7 @@ for its answer. `Cluster` is a thin layer over `runner.live.Simulation`.
 from __future__ import annotations
 
 import os
+import warnings
 from collections.abc import Callable, Generator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -224,6 +225,9 @@ class Cluster(VerbMethods):
             settings["x-sim"] = settings.pop("x_sim")
         if verb == "deploy":
             target = self._relative_to_scenario(target)
+            if "name" in settings and "stack" not in settings:
+                advice = f"to name the stack, write stack={settings['name']!r}"
+                warnings.warn(f"deploy: `name` names only the action in reports; {advice}", stacklevel=3)
         return self._perform(self._act({verb: target, **settings}))
 
     def _act(self, entry_data: Mapping[str, Any]) -> ProcessGenerator:

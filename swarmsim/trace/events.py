@@ -1158,14 +1158,15 @@ class PullDenied(NamedTuple):
 
 
 class PeerSuspected(NamedTuple):
-    """Gossip: a probe and its indirect probes got no answer (SWIM section 4.1). Emitted by gossip/probe."""
+    """Gossip: a node begins to suspect a peer, after its own probes or by hearsay (SWIM section 4.2)."""
 
     node: str
     peer: str
+    is_hearsay: bool = False  # another node told it. Traces up to 0.12 lack these suspicions
 
 
 class PeerDeclaredDead(NamedTuple):
-    """Gossip: a suspicion was not refuted in time (memberlist suspicion.go)."""
+    """Gossip: a suspicion was not refuted in time, or the node heard so (memberlist suspicion.go)."""
 
     node: str
     peer: str

@@ -20,6 +20,8 @@ from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, get_type_hi
 from swarmsim._compat import accepts_old_names
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
+from swarmsim.errors import SwarmsimError
+from swarmsim.text import suggest
 from . import events as catalogue
 from .application import Application
 
@@ -207,15 +209,16 @@ class Trace:
     def of(self, kind: type[EventT_co], /) -> Iterator[Recorded[EventT_co]]: ...
 
     @overload
-    def of(self, *kinds: type) -> Iterator[Recorded]: ...
+    def of(self, *kinds: type | str) -> Iterator[Recorded]: ...
 
-    def of(self, *kinds: type) -> Iterator[Recorded]:
-        """Iterate over the recorded events of these classes, in order. With one class, `.event` has that type."""
+    def of(self, *kinds: type | str) -> Iterator[Recorded]:
+        """Iterate over the events of these classes or names, in order. With one class, `.event` has that type."""
         by_kind = self._by_kind
         for recorded in self.events[self._indexed_count :]:
             by_kind.setdefault(type(recorded.event), []).append(recorded)
         self._indexed_count = len(self.events)
-        groups = [by_kind[kind] for kind in dict.fromkeys(kinds) if kind in by_kind]
+        classes = {kind if kind.__class__ is type else _event_class(kind): None for kind in kinds}
+        groups = [by_kind[kind] for kind in classes if kind in by_kind]
         return iter(groups[0] if len(groups) == 1 else sorted(chain.from_iterable(groups)))
 
     def chain(self, seq: int) -> list[Recorded]:
@@ -265,6 +268,13 @@ class Trace:
             last += 1
             numbers.append(last)
             yield tuple.__new__(Recorded, (last, at, numbers[cause], event))
+
+
+def _event_class(name: object) -> type:
+    classes = {cls.__name__: cls for cls in catalogue.EVENTS}
+    if name not in classes:
+        raise SwarmsimError(f"unknown event `{name}`; {suggest(str(name), classes, 'see `swarmsim list events`')}")
+    return classes[str(name)]
 
 
 def describe_events() -> list[tuple[str, str]]:

@@ -1,8 +1,7 @@
 """Counts, for each node that gossip had doubts about, how many of the other running nodes believed what.
 
-Unlike `node_views.beliefs`, this needs no `PeersListed` events, and counts as it goes. Without `SuspicionListed`
-events, a node that merely heard of a suspicion counts as believing that the peer is alive. A node whose gossip
-starts while the peer is off has no belief about it.
+Unlike `node_views.beliefs`, this needs no `PeersListed` events, and counts as it goes. A node whose gossip starts while
+the peer is off has no belief about it.
 """
 
 from __future__ import annotations

@@ -64,7 +64,7 @@ def read_timeouts(trace: Trace) -> dict[int, Timeout]:
         if type(e) not in (ev.BecameCandidate, ev.BecamePreCandidate) or not recorded.cause:
             continue
         cause = trace[recorded.cause]
-        won_pre_vote = type(before) is ev.BecamePreCandidate
+        won_pre_vote = type(before) is ev.BecamePreCandidate and type(e) is ev.BecameCandidate
         is_only_member = membership.at(recorded.at).members == (e.node,)  # it need not wait for a timeout
         waited = isinstance(cause.event, _TIMEOUT_CAUSES) and cause.at < recorded.at
         needs_no_timeout = won_pre_vote or is_only_member or e.node in campaigning

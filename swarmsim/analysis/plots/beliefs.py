@@ -5,7 +5,7 @@ from __future__ import annotations
 from matplotlib.axes import Axes
 from matplotlib.collections import PolyCollection
 
-from swarmsim.trace.events import FaultStarted, SuspicionListed
+from swarmsim.trace.events import FaultStarted, PeerSuspected, SuspicionListed
 from ..history import History
 from ..history.beliefs import Tally, read_beliefs
 from . import style
@@ -62,6 +62,7 @@ def beliefs(history: History, axes: Axes, end: float, labels: bool = True) -> No
             style.draw_scale_label(axes, bottom - scale * count, str(count), SMALL)
     shown = f" ({len(rows)} of {len(all_rows)} shown)" if len(all_rows) > len(rows) else ""
     keys = [key for key in reversed(KEYS) if key in used]
-    if not any(history.trace.of(SuspicionListed)):  # the trace lacks the suspicions that gossip has spread
+    has_hearsay = any(recorded.event.is_hearsay for recorded in history.trace.of(PeerSuspected))
+    if not has_hearsay and not any(history.trace.of(SuspicionListed)):  # an old trace may lack the others
         keys = [key._replace(label="suspected after own probe") if key is SUSPECTED else key for key in keys]
     style.draw_header(axes, f"Gossip: how many nodes believed what{shown}", keys)

@@ -8,7 +8,7 @@ append-only list of rows. Each row starts with its type and its time, followed b
     server     node, and its `RecordedServer` as a list, or None while no Raft server runs there
     timer      node, the deadline of its election timer (None if stopped), and the timer's full length
     log        node, first index, [term, text] for each entry from there on; a change of members also has a label
-    suspects   node, and the nodes that its gossip suspects; the trace has only suspicions from its own probes
+    suspects   node, and the nodes that its gossip suspects
     expiry     node, when the dispatcher will mark it as down if it stays silent (or None), and the grace period
     addresses  task, and the addresses that the allocator gave it
     audience   task and network, and the nodes on that network when the task's endpoint was first learned

@@ -14,6 +14,7 @@ from swarmsim.trace.events import (
     PeerDeclaredDead,
     PeerRecovered,
     PeersListed,
+    PeerSuspected,
     SuspicionListed,
 )
 from . import network_db
@@ -84,7 +85,11 @@ def suspect_node(state: GossipState, statement: Suspect, out: Outbox, relay: boo
         member_count = state.member_count(out.now)
         suspicion = Suspicion.begin(state.config, member_count, statement.accuser, out.now)
         state.suspicions[statement.node] = suspicion
-        state.set_member(member._replace(state=SUSPECT, incarnation=statement.incarnation, changed_at=out.now))
+        if not member.reported:  # a failed probe has recorded its own suspicion
+            record_aside(PeerSuspected(state.node, statement.node, is_hearsay=True), out)
+        state.set_member(
+            member._replace(state=SUSPECT, incarnation=statement.incarnation, changed_at=out.now, reported=True)
+        )
         state.members_changed = True
         out.set_timer(("suspect", statement.node), suspicion.timeout)
         if state.config.records_members:

@@ -185,10 +185,11 @@ def _fail(state: GossipState, probe: Probe, out: Outbox) -> None:
     if not member.live:
         return
     accusation = Suspect(probe.target, probe.incarnation, state.node)
-    if probe.incarnation >= member.incarnation and not member.reported:
+    if probe.incarnation >= member.incarnation:
         out.blame(probe.target, member.alive_since)
-        state.set_member(member._replace(reported=True))
-        out.emit(PeerSuspected(state.node, probe.target))
+        if not member.reported:
+            state.set_member(member._replace(reported=True))
+            out.emit(PeerSuspected(state.node, probe.target))
     membership.suspect_node(state, accusation, out)
 
 

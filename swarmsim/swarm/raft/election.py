@@ -78,6 +78,7 @@ class Election(Replication):
         assert self.role is not LEADER, "a leader cannot become pre-candidate"
         self.votes = {}
         self.leader_id = NONE
+        self.pre_vote_rounds += 1
         self._enter(PRE_CANDIDATE)
 
     def become_candidate(self) -> None:

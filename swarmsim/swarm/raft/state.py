@@ -99,6 +99,7 @@ class Server:
         "pending_conf_index",
         "pending_reads",
         "postponed_reads",
+        "pre_vote_rounds",
         "progress",
         "randomized_election_timeout",
         "read_acks",
@@ -125,6 +126,7 @@ class Server:
         self.leader_id = NONE
         self.lead_transferee = NONE  # the server to which leadership is being transferred
         self.election_elapsed = 0
+        self.pre_vote_rounds = 0  # for the trace, since a further round changes neither the role nor the term
         self.heartbeat_elapsed = 0
         self.randomized_election_timeout = 0
         self.votes: dict[int, bool] = {}

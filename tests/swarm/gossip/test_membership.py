@@ -8,7 +8,7 @@ from swarmsim.swarm.gossip.messages import Alive, Dead, Incarnation, Suspect
 from swarmsim.swarm.gossip.push_pull import make_message
 from swarmsim.swarm.gossip.remote_state import PushPull, RemoteState
 from swarmsim.swarm.gossip.state import ALIVE, DEAD, LEFT, SUSPECT, GossipMember, GossipState, MemberState, sample
-from swarmsim.trace.events import AddressesDropped, PeerDeclaredDead, PeerRecovered
+from swarmsim.trace.events import AddressesDropped, PeerDeclaredDead, PeerRecovered, PeerSuspected
 from .world import drive
 
 
@@ -71,7 +71,8 @@ def test_an_unrefuted_suspicion_ends_in_death() -> None:
 
     assert state.members["test"].state is DEAD
     assert state.queue.statements() == [Dead("test", at(1), "me")]
-    assert out.events == [PeerDeclaredDead("me", "test"), AddressesDropped("me", "test")]
+    suspected = PeerSuspected("me", "test", is_hearsay=True)
+    assert out.events == [suspected, PeerDeclaredDead("me", "test"), AddressesDropped("me", "test")]
 
 
 def drive_suspicion(state: GossipState, out: RecordingOutbox) -> None:

@@ -102,7 +102,7 @@ def _changes(peer: str, tallies: list[Tally]) -> Iterator[Step]:
     is_known, state = False, "has left"
     for recorded, alive, suspected, dead in tallies:
         kind = type(recorded.event)
-        if kind is ev.PeerSuspected and (suspected, dead) == (1, 0):
+        if kind is ev.PeerSuspected and not recorded.event.is_hearsay and (suspected, dead) == (1, 0):
             yield Step(recorded, peer, SUSPECTED, f"{describe(recorded.event)}, as its probes get no ack")
         if dead and first_dead is None:
             first_dead, is_known, state = recorded, False, "has left"

@@ -57,6 +57,7 @@ WINDOW_BY_KIND: dict[type, Micros] = {
 REPEAT_WINDOW_BY_KIND: dict[type, Micros] = {
     ev.PeerDeclaredDead: 60_000_000,
     ev.BecameCandidate: 60_000_000,
+    ev.BecamePreCandidate: 60_000_000,
     ev.ManagerStopped: 3_600_000_000,
     ev.NodeStopped: 3_600_000_000,
     ev.ConnectionRefused: 3_600_000_000,

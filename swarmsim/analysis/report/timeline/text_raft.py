@@ -135,7 +135,8 @@ def format_vain_pre_vote(group: NoteGroup[ev.BecamePreCandidate], history: Histo
     text = for_count(
         len(nodes), "asks for pre-votes but gets no majority, so its", "ask for pre-votes in vain, so their"
     )
-    return [f"{_names(nodes)} {text} term stays {group.first.term}"]
+    rounds = f"in {len(group.facts)} rounds, " if len(group.facts) > len(nodes) else ""
+    return [f"{rounds}{_names(nodes)} {text} term stays {group.first.term}"]
 
 
 def vote_reasons(candidacies: Sequence[Recorded], history: History) -> list[str]:

@@ -6,7 +6,7 @@ from typing import Any
 
 from swarmsim.machine import Outbox
 from swarmsim.swarm.raft.messages import ConfState, TimeoutNow
-from swarmsim.swarm.raft.state import FOLLOWER, LEADER
+from swarmsim.swarm.raft.state import FOLLOWER, LEADER, PRE_CANDIDATE
 from swarmsim.trace.events import (
     BecameCandidate,
     BecameFollower,
@@ -35,7 +35,7 @@ class RoleEventsLayer(TickingLayer):
         return new, old
 
     def _record_role_change(self, out: Outbox) -> None:
-        """Record an event if the role, term, leader or adopted configuration has changed since the last call."""
+        """Record an event for a new role, term, leader, round of pre-votes or adopted configuration."""
         raw = self.raw
         if self.spec.raft.latest_configuration and raw.conf != self._last_traced_conf:
             self._last_traced_conf = raw.conf
@@ -43,7 +43,8 @@ class RoleEventsLayer(TickingLayer):
             if self._skipping_since is not None:
                 self._wake(out)
         old_role, old_term, old_leader = self._last_observed
-        if raw.role is old_role and raw.current_term == old_term and raw.leader_id == old_leader:
+        is_new_round = raw.role is PRE_CANDIDATE and raw.pre_vote_rounds != self._last_traced_pre_vote
+        if raw.role is old_role and raw.current_term == old_term and raw.leader_id == old_leader and not is_new_round:
             return
         self._last_observed = self._role_term_leader()
         if self._skipping_since is not None:
@@ -65,6 +66,7 @@ class RoleEventsLayer(TickingLayer):
             dropped, self._dropped_requests = tuple(self._dropped_requests), []
             out.emit(BecameCandidate(self.node, raw.current_term, asked_by, raw.config.check_quorum, dropped))
         elif role_name == "PRE_CANDIDATE":
+            self._last_traced_pre_vote = raw.pre_vote_rounds
             out.emit(BecamePreCandidate(self.node, raw.current_term))
         elif role_name == "FOLLOWER":
             out.emit(BecameFollower(self.node, raw.current_term, self.group.host(raw.leader_id)))

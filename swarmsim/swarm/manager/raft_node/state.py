@@ -89,6 +89,7 @@ class RaftNodeState(Machine):
         self._disconnected: dict[int, Micros] = {}  # Raft ID -> when the connection to that peer broke
         self._called_at: dict[int, Micros] = {}  # Raft ID -> the start of the oldest call that may still be open
         self._last_observed: tuple[Any, int, int] = (None, 0, 0)  # (role, term, leader) as last traced
+        self._last_traced_pre_vote = 0  # the number of that round
         self._term_raised_by: Any = None  # the last message that raised the term
         self._dropped_requests: list[tuple[str, int]] = []  # for `BecameCandidate`
         self._snapshot_index = 0
