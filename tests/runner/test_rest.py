@@ -87,11 +87,11 @@ def test_a_swarm_that_never_rests_still_ends(x_sim: Data, policy: Data) -> None:
     assert run({"restart_policy": policy}, x_sim=x_sim).ended_at < 90 * SECOND
 
 
-@pytest.mark.parametrize(("period", "warnings"), [({}, 1), ({"until": "1m"}, 0)], ids=str)
-def test_a_count_of_starts_is_untested_if_the_run_ends_before_the_first_crash(period: Data, warnings: int) -> None:
+@pytest.mark.parametrize(("period", "state"), [({}, "UNKNOWN"), ({"until": "1m"}, "PASS")], ids=str)
+def test_a_count_of_starts_is_untested_if_the_run_ends_before_the_first_crash(period: Data, state: str) -> None:
     result = run({}, x_sim={"run": "20s", "exit": 1}, expect=[{"service": "web", "started": "..8", **period}])
 
-    assert [warning.kind for warning in result.unused].count("expectation") == warnings
+    assert result.verdicts[0].state == state
 
 
 def test_a_run_lasts_for_the_bound_that_the_scenario_sets() -> None:
