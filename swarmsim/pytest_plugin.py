@@ -26,8 +26,10 @@ from .errors import ComponentError, SwarmsimError
 from .files import is_yaml
 
 if TYPE_CHECKING:
+    from .analysis.checks.warnings import Unused
     from .runner.batch.record import RunRecord
     from .tools.scripts.testing import ServedSwarm
+    from .tools.suite.results import SuiteRun
 
 #: The YAML files that were not collected, each with its kind.
 _UNCOLLECTED = pytest.StashKey[dict[str, str]]()
@@ -44,7 +46,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("swarmsim_seeds", seeds_help)
     component_help = "run scenario files with this component or invariant, such as mine:BinPack"
     group.addoption("--swarmsim-component", metavar="MODULE:CLASS", action="append", default=[], help=component_help)
-    strict_help = "also fail the runs that `swarmsim test --strict` fails, such as those whose experiment missed"
+    strict_help = "also fail the runs that `swarmsim test --strict` fails"
     group.addoption("--swarmsim-strict", action="store_true", help=strict_help)
     points_help = "also interrupt the leader after each commit, like `swarmsim test --crash-points`"
     group.addoption("--swarmsim-crash-points", action="store_true", help=points_help)
@@ -100,13 +102,26 @@ def _scenario_runs(reporter: Any, *states: str) -> list[pytest.TestReport]:
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
-    """Fail if a component has made pytest skip every scenario, because the result is then unknown."""
+    """Fail if a component never acted, or has made pytest skip every scenario, because the result is then unknown."""
     reporter: Any = session.config.pluginmanager.get_plugin("terminalreporter")
     is_pinned = any("pinned" in dict(run.user_properties) for run in _scenario_runs(reporter, "skipped"))
     has_passed = bool(_scenario_runs(reporter, "passed"))
     if is_pinned and session.exitstatus == pytest.ExitCode.OK and not has_passed:
         reporter.write_line("\nswarmsim UNKNOWN: every file pins a choice that the component changes")
         session.exitstatus = pytest.ExitCode.TESTS_FAILED
+    if session.exitstatus == pytest.ExitCode.OK and any(item.kind == "component" for item in _idle(reporter)):
+        session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+
+def _idle(reporter: Any) -> tuple[Unused, ...]:
+    """Return the components from the options, and their methods, that no run of any file called."""
+    runs = _scenario_runs(reporter, "passed", "failed", "skipped")
+    by_run = [json.loads(str(value)) for run in runs for name, value in run.user_properties if name == "idle"]
+    if not by_run:
+        return ()  # other projects do not pay for the import
+    from .analysis.checks.warnings import Unused, unused_in_all
+
+    return unused_in_all([Unused(*fields) for fields in idle] for idle in by_run)
 
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:
@@ -118,6 +133,8 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
     if properties:
         from .analysis.checks.outcome import Outcome, OutcomeTally
         from .analysis.report.outcomes import tally_lines
+        from .text import printable
+        from .tools.suite.components import describe_idle
 
         tally = OutcomeTally()
         tally.outcomes.update(Outcome(value) for name, value in properties if name == "outcome")
@@ -125,30 +142,25 @@ def pytest_terminal_summary(terminalreporter: Any) -> None:
         tally.disabled = dict.fromkeys(value for name, value in properties if name == "disabled")
         points = [f"{r.nodeid}: {text}" for r in runs for name, text in r.user_properties if name == "crash points"]
         for line in [
-            *_warnings(runs, terminalreporter.config.getoption("--swarmsim-component")),
+            *_warnings(runs),
+            *map(describe_idle, _idle(terminalreporter)),
             *sorted(points),
             *tally_lines(tally),
         ]:
-            terminalreporter.write_line(f"swarmsim {line}")
+            terminalreporter.write_line(printable(f"swarmsim {line}"))
 
 
-def _warnings(runs: list[pytest.TestReport], components: list[str]) -> Iterator[str]:
+def _warnings(runs: list[pytest.TestReport]) -> Iterator[str]:
     """Warn about input that had no effect with any seed. This reads the test reports, so it works with xdist too."""
-    from swarmsim.analysis.checks.warnings import Unused, is_idle_component, unused_in_all
-    from .text import printable
+    from swarmsim.analysis.checks.warnings import Unused, unused_in_all
 
     files: dict[str, list[list[Unused]]] = {}
     for run in runs:
         if "outcome" in dict(run.user_properties):
             unused = [Unused(*json.loads(str(value))) for name, value in run.user_properties if name == "unused"]
             files.setdefault(run.nodeid.partition("::")[0], []).append(unused)
-    by_file = {file: unused_in_all(files[file]) for file in sorted(files)}
-    for file, items in by_file.items():
-        shown = (item for item in items if len(files) == 1 or not is_idle_component(item, components))
-        yield from (printable(f"{file}: {item.warning}") for item in shown)
-    if len(files) > 1:
-        in_all = unused_in_all(by_file.values())
-        yield from (printable(item.warning) for item in in_all if is_idle_component(item, components))
+    for file in sorted(files):
+        yield from (f"{file}: {item.warning}" for item in unused_in_all(files[file]))
 
 
 def _collects_folders(config: pytest.Config) -> bool:
@@ -185,18 +197,50 @@ class ScenarioItem(pytest.Item):
     def __init__(self, *, seed: int | None, **kwargs: Any) -> None:
         super().__init__(**kwargs)
         self.seed = seed
+        self.untested: set[str] | None = None  # what its run left untested, if that passed otherwise
         self.keywords[_KEYWORD] = True
 
-    def runtest(self) -> None:
+    def _run(self) -> SuiteRun:
         from .scenario.run_spec import RunSpec
+        from .tools.suite.components import take_idle
         from .tools.suite.runs import run_one
 
         components = self.config.getoption("--swarmsim-component")
         spec = RunSpec(_display_path(self.path, self.config)).adding(with_component=components)
         record = run_one(spec, self.seed, self.config.getoption("--swarmsim-strict"), with_causes=True)
+        if components and any(isinstance(item, ScenarioItem) and item.path != self.path for item in self.session.items):
+            take_idle(record, components)
+            if record.idle is not None:
+                self.user_properties.append(("idle", json.dumps(record.idle)))
+        self.untested = set(record.untested) if record.state == "PASS" else set()
+        return record
+
+    def _untested_in_file(self) -> set[str] | None:
+        """Return what no seed tested, if this is the file's last seed and all others are skipped. Otherwise None.
+
+        With xdist, other processes run some of the seeds, so those are repeated here until one is not skipped.
+        """
+        seeds = [item for item in self.session.items if isinstance(item, ScenarioItem) and item.parent is self.parent]
+        if self is not seeds[-1] or any(item.untested == set() for item in seeds):
+            return None
+        names = set(self.untested or ())
+        for item in seeds:
+            if item.untested is None:
+                item._run()
+            if not item.untested:
+                return None
+            names &= item.untested
+        return names
+
+    def runtest(self) -> None:
+        record = self._run()
         if record.is_pinned:
             self.user_properties.append(("pinned", record.reasons[0]))
             pytest.skip(record.reasons[0])
+        if self.untested:
+            if (names := self._untested_in_file()) is None:
+                pytest.skip(next(iter(record.untested.values())).summary)
+            record.keep_untested(names)
         if record.state == "PASS" and self.config.getoption("--swarmsim-crash-points"):
             from .cli.commands.crash_points import add_crash_points
 

@@ -56,9 +56,9 @@ entries of a run. For further entries, the verdict says "not checked".
 `run`, `test`, `sweep`, `shrink`, pytest and Python give the same verdicts. Two things can differ:
 
 - **The [exit codes](../running.md#exit-codes)** of the commands.
-- **The warning `missed`**, unless the run is strict. For example, `run` simulates gossip, so it can tell that a
-  network fault affected none of `web`'s routes. `test` may skip gossip, and then assumes that the fault had an
-  effect.
+- **What is [untested](../checks.md#a-test-must-test-something)**, if a command has several runs. `run` with one seed
+  can be UNKNOWN while `test` passes that seed, because another seed tested the expectation, or another run called the
+  component.
 
 ## 6. Lasting harm fails, whenever the run ends
 

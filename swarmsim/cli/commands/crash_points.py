@@ -30,7 +30,8 @@ def with_crash_points(
             if report.state != "PASS":
                 yield report
                 continue
-            for record in report.runs:
+            # A seed whose fault missed may have no point at all.
+            for record in [record for record in report.runs if not record.untested] or report.runs:
                 if may_run:
                     started.append(record)
                     add_crash_points(record, max_points, out, jobs, progress)

@@ -103,7 +103,7 @@ def test(
     from swarmsim.runner.batch.record import exit_code
     from swarmsim.scenario.files.discovery import is_stack_file, select_files
     from swarmsim.scenario.run_spec import names_by_path
-    from swarmsim.tools.suite.components import IdleComponents, describe_pinned
+    from swarmsim.tools.suite.components import describe_idle, describe_pinned, sum_up_idle
     from swarmsim.tools.suite.reports import as_json, summary, tally
     from swarmsim.tools.suite.runs import add_causes, add_rules, run_all
 
@@ -133,7 +133,7 @@ def test(
     outputs = Outputs({"baseline": baseline_to_write, "junit": junit, "test json": json_}, force)
     files = [names.get(file, file) for file in chosen.files]
     width = max(map(len, files)) + 2
-    reports, idle = [], IdleComponents(overrides.with_component if len(files) > 1 else ())
+    reports = []
 
     held: list[FileReport] = []
     by_folder = len(files) > _MAX_LISTED and not (all_ or quiet)
@@ -164,7 +164,6 @@ def test(
             runs = with_crash_points(runs, max_points, out, jobs, progress)
         for file, report in zip(files, runs, strict=True):
             baseline_check.judge(report, partial(run_seeds, file))
-            idle.hold_back(report)
             reports.append(report)
             if by_folder:
                 _list_folder_if_done(reports, files)
@@ -181,15 +180,17 @@ def test(
     if not quiet:
         _print_notes([] if overrides.mtbf else records, deployed=[names.get(file, file) for file in chosen.deployed])
     baseline_check.finish(reports, outputs)
-    code = 1 if all(report.is_pinned for report in reports) else exit_code(records)
-    for line in [*describe_pinned(reports), *idle.warn(), *([] if quiet else tally_lines(tally(records)))]:
+    idle, untested = sum_up_idle(records)
+    code = 1 if all(report.is_pinned for report in reports) else exit_code([*records, *untested])
+    for line in [*describe_pinned(reports), *map(describe_idle, idle), *([] if quiet else tally_lines(tally(records)))]:
         echo(line)
     _print_failures(reports)
-    echo(summary(reports, time.perf_counter() - started, code))
+    echo(summary(reports, time.perf_counter() - started, code, [case.name for case in untested]))
     if junit is not None:
-        outputs.write_junit(records, {report.file: [item.warning for item in report.unused] for report in reports})
+        warnings = {report.file: [item.warning for item in report.unused] for report in reports}
+        outputs.write_junit([*records, *untested], warnings)
     if json_ is not None:
-        outputs.write("test json", [as_json(records)])
+        outputs.write("test json", [as_json(records, [case.name for case in untested])])
     return code
 
 

@@ -82,6 +82,7 @@ def _entry(step: str, role: str) -> Keys:
 
 
 def recovery_of(result: Result) -> CrashOutcome | None:
+    result = result.as_if_tested()
     never_fired = any(v.state == "UNKNOWN" for v in result.verdicts if v.name == "timeline")
     if never_fired or not result.history.entries.actions:
         return None

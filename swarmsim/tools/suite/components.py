@@ -1,11 +1,12 @@
-"""Sums up for `swarmsim test` what the components from its options mean for all files together."""
+"""Sums up for `test` and pytest what the components from the options mean for all files together."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from swarmsim.analysis.checks.warnings import Unused, is_idle_component, unused_in_all
+from swarmsim.analysis.checks.warnings import COMPONENT, Unused, is_idle_component, unused_in_all
 from swarmsim.api.grouping import group_by
+from swarmsim.runner.batch.record import NamedRecord
 from swarmsim.text import count_of
 from .results import FileReport, SuiteRun
 
@@ -19,23 +20,25 @@ def describe_pinned(reports: Sequence[FileReport]) -> list[str]:
     return lines
 
 
-class IdleComponents:
-    """Holds back the warnings that a component or a method never acted, until all files have shown that."""
+def take_idle(run: SuiteRun, shared: Sequence[str | type]) -> None:
+    """Move what a run says about these components and their methods to `run.idle`, as another file may call them."""
+    if run.idle is not None:
+        run.idle = tuple(item for item in (*run.idle, *(run.unused or ())) if is_idle_component(item, shared))
+        run.unused = run.unused and tuple(item for item in run.unused if item not in run.idle)
+        for item in run.idle:
+            run.untested.pop(item.subject, None)
 
-    def __init__(self, components: Sequence[str | type]) -> None:
-        self._components = components
-        self._held: list[tuple[SuiteRun, list[Unused]]] = []
 
-    def hold_back(self, report: FileReport) -> None:
-        for run in report.runs:
-            if run.unused is not None:
-                idle = [item for item in run.unused if is_idle_component(item, self._components)]
-                run.unused = tuple(item for item in run.unused if item not in idle)
-                self._held.append((run, idle))
+def sum_up_idle(runs: Sequence[SuiteRun]) -> tuple[tuple[Unused, ...], list[NamedRecord]]:
+    """Return what was idle in all runs, and a result for each such component. The runs get the warnings back."""
+    idle = unused_in_all(run.idle for run in runs)
+    for run in runs:
+        if run.unused is not None:
+            run.unused += tuple(item for item in idle if item.kind != COMPONENT)
+    components = (item for item in idle if item.kind == COMPONENT)
+    return idle, [NamedRecord(runs[0].spec, -1, "UNKNOWN", [c.text], label=c.subject, again="") for c in components]
 
-    def warn(self) -> list[str]:
-        """Give the runs back the warnings that all of them had, and return those."""
-        in_all = unused_in_all(idle for _, idle in self._held)
-        for run, _ in self._held:
-            run.unused = (*(run.unused or ()), *in_all)
-        return [item.warning for item in in_all]
+
+def describe_idle(item: Unused) -> str:
+    """Return the line on a component or a method that no run of the command called."""
+    return f"UNKNOWN: {item.text}; add a scenario in which it acts" if item.kind == COMPONENT else item.warning

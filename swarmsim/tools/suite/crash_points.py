@@ -180,7 +180,7 @@ def _longer_run(report: CrashPoints, target: Target, scenario: Scenario, ended_a
     while True:
         report.keys = {**keys, "expect": [scenario.data["expect"][e.index] for e in kept]}
         report.not_judged = [e.text for e in scenario.expect if e not in kept]
-        result = target.run_undisturbed(RunSpec(scenario.file, keys=report.keys).load(), report.seed)
+        result = target.run_undisturbed(RunSpec(scenario.file, keys=report.keys).load(), report.seed).as_if_tested()
         # An expectation may describe a state that lasts only until the end of the user's run.
         failed = {verdict.name for verdict in result.verdicts if not verdict.passed}
         if failed.isdisjoint(e.text for e in kept):

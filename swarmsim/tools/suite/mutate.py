@@ -27,21 +27,24 @@ from .mutants import MUTANTS, Mutant
 EVENT_FACTOR, MIN_EVENTS = 2, 30_000
 #: The event count is checked at least once per simulated hour.
 MAX_POLL_INTERVAL = 3_600_000_000
+_ANY_COUNT = (0, None)  # `0..` only accepts harm, and is not meant to fail
 
 
 def mutate(original: Result) -> tuple[dict[str, str], list[Unused]]:
     """Return the first mutant that breaks each expectation, and the expectations that no mutant breaks.
 
-    An expectation that held for the whole run is skipped, because `original.unused` already reports it.
+    An expectation that the run did not test counts as unbroken, and is left to the other seeds.
     """
-    undisturbed = {verdict.name for verdict in original.verdicts if verdict.undisturbed}
-    remaining = [e for e in original.scenario.expect if not (e.waived or e.nothing_happens or e.text in undisturbed)]
+    untested = {verdict.name for verdict in original.untested}
+    judged = [e for e in original.scenario.expect if not (e.waived or e.nothing_happens or e.value == _ANY_COUNT)]
+    remaining = [e for e in judged if e.text not in untested]
     fails_with: dict[str, str] = {}
     for name, mutant in MUTANTS.items():
         failed = _failed_checks(mutant, original) if remaining else set()
         fails_with |= {e.text: name for e in remaining if e.text in failed}
         remaining = [e for e in remaining if e.text not in failed]
-    return fails_with, [Unused(EXPECTATION, e.text, "no broken swarm made it fail", e.line) for e in remaining]
+    unbroken = (e for e in judged if e.text not in fails_with)
+    return fails_with, [Unused(EXPECTATION, e.text, "no broken swarm made it fail", e.line) for e in unbroken]
 
 
 def _failed_checks(mutant: Mutant, original: Result) -> set[str]:

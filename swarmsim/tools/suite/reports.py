@@ -8,6 +8,7 @@
 - `broken_rules`: the rules that the failed runs broke, with the likeliest culprit first. Each has the `kind` of
   violation or the name of a file of the regression suite, the `part` of the swarm, and the `files` that broke it. A
   part is `orchestrator`, `updater`, `scheduler`, `allocator`, `dispatcher`, `raft`, `roles`, `api` or `agent`.
+- `untested_components`, if there are any: the components from the options that acted in none of several files.
 
 With `--crash-points`, a run that passed by itself has `crash_points`, and takes its `state` and `outcome` from there:
 
@@ -74,8 +75,8 @@ from itertools import groupby
 
 from swarmsim.analysis.checks.outcome import OutcomeTally
 from swarmsim.api.grouping import group_pairs
-from swarmsim.runner.batch.record import worst_state
-from swarmsim.text import count_of, last_line, verdict_word
+from swarmsim.runner.batch.record import EXIT_FAILED, worst_state
+from swarmsim.text import count_of, join_and, last_line, verdict_word
 from .results import FileReport, SuiteRun
 from .rule_groups import broken_rules
 
@@ -88,7 +89,7 @@ def tally(records: Iterable[SuiteRun]) -> OutcomeTally:
     return totals
 
 
-def summary(reports: list[FileReport], seconds: float, code: int) -> str:
+def summary(reports: list[FileReport], seconds: float, code: int, idle: Sequence[str] = ()) -> str:
     """Return a line such as `FAIL: 1 passed, 1 failed, 1 unknown, 1 in error · 15 runs in 2.6 s · exit 2`."""
     labels = {
         "PASS": "passed",
@@ -107,8 +108,9 @@ def summary(reports: list[FileReport], seconds: float, code: int) -> str:
         parts.append(f"{len(by_state[state])} {labels[state]}" + (f" ({counts})" if counts else ""))
     runs = sum(record.state not in ("ERROR", "SKIPPED") for r in reports for record in r.runs)
     runs += sum(record.crash_points.runs for r in reports for record in r.runs if record.crash_points is not None)
-    is_unknown = worst_state(record for report in reports for record in report.runs) == "UNKNOWN"
-    is_unknown = is_unknown or all(report.is_pinned for report in reports)
+    parts += [f"{join_and(idle)} never acted"] if idle else []
+    worst = worst_state(record for report in reports for record in report.runs)
+    is_unknown = worst == "UNKNOWN" or (code == EXIT_FAILED and worst != "FAIL")
     verdict = f"{'UNKNOWN' if is_unknown else verdict_word(code)}: {', '.join(parts)}"
     took = f"{count_of(runs, 'run')} in {seconds:.1f} s"
     failed = (run for report in reports for run in report.runs if run.state == ("UNKNOWN" if is_unknown else "FAIL"))
@@ -117,10 +119,10 @@ def summary(reports: list[FileReport], seconds: float, code: int) -> str:
     return last_line(verdict, took, code=code)
 
 
-def as_json(records: Sequence[SuiteRun]) -> str:
+def as_json(records: Sequence[SuiteRun], idle: Sequence[str] = ()) -> str:
     runs = [run.to_json() | ({} if run.fails_with is None else {"fails_with": run.fails_with}) for run in records]
     reports = [FileReport(file, list(group)) for file, group in groupby(records, lambda record: record.file)]
     unused = [{"file": report.file, **item.to_json()} for report in reports for item in report.unused]
     rules = [group.to_json() for group in broken_rules(reports)]
     data = {**tally(records).to_json(), "broken_rules": rules, "unused": unused, "runs": runs}
-    return json.dumps(data, indent=2) + "\n"
+    return json.dumps(data | ({"untested_components": idle} if idle else {}), indent=2) + "\n"

@@ -8,7 +8,7 @@ counted separately, as expected.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import TYPE_CHECKING, Any
@@ -32,8 +32,13 @@ MAX_CHOICES = 4
 
 @dataclass(kw_only=True)
 class SuiteRun(RunRecord):
-    """The record of one file run with one seed. Times are in seconds."""
+    """The record of one file run with one seed. Times are in seconds.
 
+    What the run did not test does not count in its state until `keep_untested`, because another run may test it.
+    """
+
+    untested: dict[str, SuiteRun] = field(default_factory=dict)  # by verdict: the record if only that is untested
+    idle: tuple[Unused, ...] | None = None  # the components that did not act; None if the run did not finish
     longest_outage: float | None = None  # over all services
     outages: dict[str, float] = field(default_factory=dict)  # each service's longest outage, or 0
     # The next four are earlier definitions, for comparing with baselines that older releases wrote.
@@ -65,6 +70,16 @@ class SuiteRun(RunRecord):
     chosen_nodes: dict[str, tuple[str, ...]] = field(default_factory=dict)  # by the label of each timeline entry
     ends_search: bool = False  # the user's command may have used another daemon, so it must not run again
     crash_points: CrashPoints | None = None  # set by `--crash-points` if the run itself passed
+
+    def keep_untested(self, names: Container[str]) -> None:
+        """Add the verdicts with these names, which no other run has tested either."""
+        kept = [record for name, record in self.untested.items() if name in names]
+        if kept and self.state == "PASS":
+            self.state, self.conclusion, self.unused = "UNKNOWN", kept[0].conclusion, kept[0].unused
+            self.blocks = tuple(line for record in kept for line in record.blocks)
+            self.in_blocks = tuple(line for record in kept for line in record.in_blocks)
+            self.block_headline = kept[0].block_headline
+        self.reasons = list(dict.fromkeys([*self.reasons, *(line for record in kept for line in record.reasons)]))
 
     def take_crash_points(self) -> None:
         """Make the result of the crash points that of this record."""
@@ -160,7 +175,13 @@ class FileReport:
         kinds = dict.fromkeys(kind for run in self.runs for kind in run.reservations if kind != WARNING)
         return [*kinds, WARNING] if self.unused or self.has_baseline_warning else list(kinds)
 
-    def fail_untested(self) -> None:
+    def keep_untested(self) -> None:
+        """Make the runs UNKNOWN for what none of them has tested."""
+        names = set(self.runs[0].untested).intersection(*(run.untested for run in self.runs))
+        for run in self.runs:
+            run.keep_untested(names)
+
+    def fail_unbreakable(self) -> None:
         """Fail a passing file if `--mutate` could not break one of its expectations with any seed."""
         untested = [item.text for item in self.unused if item.kind == EXPECTATION]
         if untested and self.state == "PASS":

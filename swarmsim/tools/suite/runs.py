@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING
 from swarmsim.analysis.checks.conclusion import conclude
 from swarmsim.analysis.checks.reservations import find_reservations
 from swarmsim.analysis.checks.uptime_summary import assumptions
+from swarmsim.analysis.checks.warnings import COMPONENT, Unused
 from swarmsim.analysis.history.long_runs import is_long, lowest_uptime
 from swarmsim.api.values import UNITS
 from swarmsim.components.loader import is_error_of_component
@@ -34,6 +35,7 @@ from swarmsim.scenario.run_spec import RunSpec, describe_assumed_cluster
 from swarmsim.swarm.ablation import needs_exact_heartbeats
 from ..judged_run import judged, run
 from .causes import causes_of
+from .components import take_idle
 from .earlier_measures import longest_unmerged, longest_without_starts
 from .results import FileReport, SuiteRun
 from .rule_groups import failures_of, shown_in_full
@@ -79,6 +81,7 @@ def run_one(
             result = run(scenario, seed, gossip=with_routes and may_lose_routes(scenario), strict=strict)
             if result.why_skipped and result.state != "FAIL":
                 record = SuiteRun(spec, seed, "SKIPPED", [result.why_skipped], is_pinned=True, ended_at=result.ended_at)
+                record.idle = _idle_components(result)
             else:
                 if with_causes and own_rule(result) is None:  # a file of the suite exists to try its entries
                     result.find_causes()
@@ -146,9 +149,19 @@ def _runner_for(file: str, script: tuple[str, ...], stop: Path) -> CommandRunner
     return CommandRunner(script)
 
 
-def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: bool = True) -> SuiteRun:
+def _idle_components(result: Result) -> tuple[Unused, ...]:
+    return tuple(item for item in result.unused_in_run if item.kind == COMPONENT)
+
+
+def _make_record(spec: RunSpec, alone: Result, use_mutants: bool, with_digest: bool = True) -> SuiteRun:
+    result = alone.as_if_tested()
     history, short_name = result.history, result.scenario.stack.short_name
     record = SuiteRun.of(spec, result, with_digest=with_digest, with_blocks=True, longest_outage=history.longest_outage)
+    for verdict in alone.untested:
+        only = alone.as_if_tested(still=[verdict.name])
+        untested = SuiteRun.of(spec, only, with_digest=False, with_blocks=True, conclusion=conclude(only))
+        record.untested[verdict.name] = untested
+    record.idle = _idle_components(result)
     record.assumed_cluster = describe_assumed_cluster(result.scenario)
     record.ended_at = result.ended_at
     if is_long(history):
@@ -177,8 +190,8 @@ def _make_record(spec: RunSpec, result: Result, use_mutants: bool, with_digest: 
     if use_mutants and result.passed:
         from .mutate import mutate
 
-        record.fails_with, untested = mutate(result)
-        record.unused = (*result.unused, *untested)
+        record.fails_with, unbroken = mutate(alone)
+        record.unused = (*result.unused, *unbroken)
     return record
 
 
@@ -211,12 +224,14 @@ def run_all(
         progress(done, len(items))
         if record.file in parts and record.state == "ERROR":
             record.state = "SKIPPED"
+        take_idle(record, overrides.with_component if len(files) > 1 else ())
         records.append(record)
         on_run(record)
         if len(records) == len(run_seeds):
             report = FileReport(record.file, records)
+            report.keep_untested()
             if use_mutants:
-                report.fail_untested()
+                report.fail_unbreakable()
             yield report
             records = []
 

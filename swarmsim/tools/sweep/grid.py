@@ -54,6 +54,7 @@ _LOGGED_FIELDS = (
     "values",
     "open_ended",
     "unused",
+    "untested",
     "downtimes",
     "caveats",
     "assumptions",

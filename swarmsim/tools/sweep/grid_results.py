@@ -8,6 +8,7 @@ The JSON report has these keys:
   CSV. A run whose process died has the state `BUG`, and counts as not measured, not passed and not recovered.
 - `variants` has, for each variant, its `settings`, `pass`, `measures`, and under `unused` whatever had no effect with
   any seed. `caveats` has the `seed` and the `lines` of each run whose verdicts or uptime leave something out.
+  `untested` has a line for each expectation or component that no run tested. The variant's runs are then UNKNOWN.
 - `pass` has `rate`, its `difference` from the first variant, the number of runs `not_recovered`, and `again`, the
   command that repeats the worst run.
 - Each of `measures` has `median`, `p95`, `difference`, `worst` and `again`. `higher` and `lower` count the seeds that
@@ -77,6 +78,7 @@ class SweepRun(RunRecord):
     """The record of one variant with one seed. `values` and `open_ended` have one item per measure (see `Reading`)."""
 
     variant: int
+    untested: dict[str, str] = field(default_factory=dict)  # the lines of the verdicts that `state` leaves out, by name
     recovered: bool = False
     values: Sequence[float]
     open_ended: Sequence[bool]
@@ -100,7 +102,9 @@ class Variant:
         self.rare: dict[str, RareOutage] = {}  # by subject
         self.downtimes: dict[str, dict[int, RunDowntime]] = {}  # by service and seed
         self.again = again  # returns the command that repeats the run of a seed, with any further settings
-        self.states, self.recovered = bytearray(), bytearray()
+        self.components = set(scenario.components if scenario else ())
+        self.untested: dict[str, str] = {}  # the lines of the verdicts that no seed has tested, by name
+        self._states_if_tested, self._states_if_untested, self.recovered = bytearray(), bytearray(), bytearray()
         self.values, self.open_ended = array("d"), bytearray()  # flattened: all measures of each run in turn
         self.unused: tuple[Unused, ...] = ()  # the parts of the scenario that had no effect with any seed
         self.caveats: dict[int, Sequence[str]] = {}  # by seed, for the runs that have any
@@ -110,18 +114,26 @@ class Variant:
 
     def add(self, run: SweepRun) -> None:
         self.unused = unused_in_all([self.unused if self._has_result else None, run.unused])
+        if run.unused is not None:
+            earlier = self.untested if self._has_result else run.untested
+            self.untested = {name: line for name, line in earlier.items() if name in run.untested}
         self._has_result |= run.unused is not None
         self.guessed = run.guessed or self.guessed
         self.rare = run.rare or self.rare
         if run.caveats:
             self.caveats[run.seed] = run.caveats
         self.assumptions = without_repeats([*self.assumptions, *run.assumptions])
-        self.states.append(STATES.index(run.state))
+        self._states_if_tested.append(STATES.index(run.state))
+        self._states_if_untested.append(max(STATES.index(run.state), STATES.index("UNKNOWN")))
         self.recovered.append(run.recovered)
         self.values.extend(run.values)
         self.open_ended.extend(run.open_ended)
         for name, downtime in run.downtimes.items():
             self.downtimes.setdefault(name, {})[run.seed] = downtime
+
+    @property
+    def states(self) -> bytearray:
+        return self._states_if_untested if self.untested else self._states_if_tested
 
     def dense_command(self, name: str) -> str:
         return self.again(SEED, *map(Setting.parse, self.rare[name].settings))
@@ -199,6 +211,10 @@ class SweepGrid:
         self.died += [run for run in runs if run.worker_died]
         for run in runs:
             self.variants[run.variant].add(run)
+        for kind in set.intersection(*(variant.components for variant in self.variants)):
+            if any(kind.__name__ not in run.untested for run in runs if not run.worker_died):
+                for variant in self.variants:  # it is enough that a component acts in one of them
+                    variant.untested.pop(kind.__name__, None)
 
     def is_uptime(self, measure: str) -> bool:
         return measure == UPTIME and measure not in self.own_measures
@@ -269,7 +285,10 @@ class SweepGrid:
         died = sum(self.variants[run.variant] is variant for run in self.died)  # these count as not measured
         failed = sum(STATES[state] in ("FAIL", "BUG") for state in variant.states) - died
         is_fresh = variant.duration < variant.mtbf
-        return self.target.judge(self.samples(variant), self.main_subjects, is_fresh, variant.unsafe, failed)
+        verdict = self.target.judge(self.samples(variant), self.main_subjects, is_fresh, variant.unsafe, failed)
+        if variant.untested and verdict.verdict == "meets":
+            return TargetVerdict("undecided", verdict.subject, f"`{next(iter(variant.untested))}` was not tested")
+        return verdict
 
     @property
     def uptimes(self) -> dict[str, list[MeanUptime]]:
@@ -402,6 +421,7 @@ class SweepGrid:
                 "settings": {setting.path: _cell(setting) for setting in variant.settings},
                 "pass": self.pass_rates[n],
                 "unused": [item.to_json() for item in variant.unused],
+                "untested": list(variant.untested.values()),
                 "caveats": [{"seed": seed, "lines": list(lines)} for seed, lines in variant.caveats.items()],
                 "measures": {measure: rows[n] for measure, rows in self.rows.items()},
             }

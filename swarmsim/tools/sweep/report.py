@@ -7,7 +7,7 @@ from math import isnan
 
 from swarmsim.analysis.checks.warnings import SETTING, unused_in_all
 from swarmsim.analysis.history.uptime import format_uptime
-from swarmsim.text import count_of
+from swarmsim.text import count_of, join_and
 from .formatting import format_estimate, format_number
 from .grid_results import SweepGrid
 from .uptime_report import uptime_report
@@ -22,6 +22,7 @@ def report(grid: SweepGrid, has_named_measures: bool, has_clients: bool, everyth
         yield from [""] if grid.has_rates else []
         yield from _tables(grid, grid.shown_measures, has_clients, everything)
     yield from _warnings(grid)
+    yield from _untested(grid)
     yield from _caveats(grid, is_brief)
     for record in grid.died:
         yield from record.report()
@@ -127,6 +128,14 @@ def _warnings(grid: SweepGrid) -> Iterator[str]:
     for warning, labels in labels_by_warning.items():
         more = f" and {len(labels) - 3} more" if len(labels) > 3 else ""
         yield f"{warning} (only with {', '.join(labels[:3])}{more})"
+
+
+def _untested(grid: SweepGrid) -> Iterator[str]:
+    """Say once what no seed tested."""
+    for name in dict.fromkeys(name for variant in grid.variants for name in variant.untested):
+        variants = [variant for variant in grid.variants if name in variant.untested]
+        only = "" if variants == grid.variants else f" (only with {join_and(list(map(grid.name_of, variants)), 3)})"
+        yield f"UNKNOWN: {variants[0].untested[name]}{only}"
 
 
 def _caveats(grid: SweepGrid, is_brief: bool) -> Iterator[str]:

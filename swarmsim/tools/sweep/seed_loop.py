@@ -159,11 +159,14 @@ class _SweepWorker:
             readings = [_read_measure(name, measure, result, services) for name, measure in self.measures.items()]
         except SwarmsimError as error:
             raise SwarmsimError(f"{error}\nagain: {job.again(seed)}") from None
+        untested = {verdict.name: verdict_line(verdict) for verdict in result.untested} if self.measures else {}
+        result = result.as_if_tested()
         return SweepRun(
             RunSpec(scenario.file, keys={}),  # a class that is sent back would overwrite the caller's own
             seed,
             result.state if self.measures else "UNKNOWN",
             unused=result.unused if self.measures else (),
+            untested=untested,
             variant=variant,
             recovered=has_recovered(result.history, services),
             values=[reading.value for reading in readings],
