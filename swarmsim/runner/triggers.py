@@ -69,7 +69,7 @@ class Triggers:
         entry, _ = self.waiting[label]
         when, event = entry.when, recorded.event
         assert isinstance(when, EventCondition), f"{label} waits for no event"
-        if self._counts[label] and when.matches(event):
+        if self._counts[label] and type(event) is when.kind and self.binding.events(when, []).matches(event):
             self._counts[label] -= 1
             self.nodes[label] = getattr(event, "node", "")
 

@@ -252,7 +252,21 @@ class Scenario:
 
     def _known_names(self, drafts: list[EntryDraft]) -> KnownNames:
         images = images_used(self._all_stacks, [draft.action for draft in drafts])
+        stacks = self._all_stacks
+        targets = [(d.action.selector_fields.get(d.verb), str(getattr(d.action, d.verb, ""))) for d in drafts]
+        mounts = [mount for stack in stacks for spec in stack.services for mount in spec.task.container.mounts]
         known = KnownNames(
+            all_images=images,
+            networks=[
+                *("ingress", "bridge", "host"),
+                *(spec.name for stack in stacks for spec in stack.networks),
+                *(name for kind, name in targets if kind == "network"),
+            ],
+            objects=[
+                *(spec.name for stack in stacks for spec in (*stack.secrets, *stack.configs)),
+                *(mount.source for mount in mounts),
+                *(name for kind, name in targets if kind in ("volume", "cluster")),
+            ],
             managers=self.managers,
             workers=self.workers,
             labels={host.name: host.labels for host in self.hosts if host.labels},
@@ -279,12 +293,13 @@ class Scenario:
         data, known, stack, deploys = self.data, self.known, self.stack, self.deploys
         can_resolve = bool(self.cluster and stack)
         known.lacks_entries = not all_parsed
+        items = data["timeline"] if isinstance(data.get("timeline"), list | tuple) else ()
+        known.has_live_entries = any(map(entries.is_live, items))
         known.has_own_logic = "command" in data or any(map(top_keys.is_orchestrator, self.components))
         self.timeline = entries.resolve_entries(drafts, known, time_limit, problems, stack, can_resolve, deploys)
         creations.check_creations(self.timeline, self.services, known.has_own_logic, problems)
         known_to_expect = known  # expectations may also name the hosts and services that live entries introduce
-        items = data["timeline"] if isinstance(data.get("timeline"), list | tuple) else ()
-        if can_resolve and any(map(entries.is_live, items)):
+        if can_resolve and known.has_live_entries:
             reader = LiveEntryReader(
                 data=data, env=env, file=self.file, known=known, timeline=self.timeline, stack=stack, deploys=deploys
             )

@@ -9,7 +9,7 @@ import pytest
 
 import swarmsim
 from swarmsim.api.grouping import group_by
-from swarmsim.scenario.language.event_fields import KINDS, NODE_FIELDS, SERVICE_FIELDS, text_values
+from swarmsim.scenario.language.event_fields import KINDS, Holds, holds, text_values
 from swarmsim.scenario.language.event_needs import RAFT_EVENTS, why_not_countable
 from tests.support import nightly
 from . import runbooks
@@ -27,7 +27,8 @@ def selector(line: Data, rng: Random) -> Data:
     kind, keys = KINDS[line["ev"]], {}
     for key in sorted({*kind._fields} - {"count", "until", "within", "after"}):
         value = line.get(key)
-        is_exact = key in (*NODE_FIELDS, *SERVICE_FIELDS, "now", "code", "term") or text_values(kind, key)
+        is_name = holds(kind, key) in (Holds.NODE, Holds.SERVICE)
+        is_exact = is_name or key in ("now", "code", "term") or text_values(kind, key)
         if value and (is_exact or (key == "name" and "task" in line and not value.startswith("job"))):
             keys[key] = rng.choice(value) if isinstance(value, list) else value
     if "task" in line and "name" in line:

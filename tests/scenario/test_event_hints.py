@@ -11,6 +11,7 @@ import swarmsim
 from swarmsim.cli.app import main
 from swarmsim.errors import Problem, ScenarioError
 from swarmsim.scenario.compose.reader import parse_yaml
+from swarmsim.scenario.language.event_fields import selectable_keys
 from swarmsim.scenario.loader import Scenario
 from swarmsim.trace.events import EVENTS
 
@@ -105,7 +106,8 @@ def test_a_misplaced_key_gives_one_error_and_hides_no_other_mistake() -> None:
 def test_list_events_shows_every_field_and_the_enumerated_values(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["list", "events"]) == 0
     rows = dict(line.split(maxsplit=1) for line in capsys.readouterr().out.splitlines())
-    assert all(f"`{field}`" in rows[kind.__name__] for kind in EVENTS for field in kind._fields)
+    assert all(f"`{field}`" in rows[kind.__name__] for kind in EVENTS for field in selectable_keys(kind))
+    assert "`delay` (time)" in rows["RestartScheduled"]
     assert re.search(r"`now` \(NEW, .*RUNNING", rows["TaskChanged"])
     assert "`why` (exited, killed, stopped, crash)" in rows["ContainerExited"]
     assert "`service`" in rows["RestartScheduled"]

@@ -20,7 +20,7 @@ from swarmsim.trace.recorder import describe_events
 from ..compose.editor_schema import SERVICE_REFERENCE, JsonSchema, section_schema, service_schema
 from ..moment import MOMENT_KEYS
 from .cluster_schema import ClusterConfig
-from .event_fields import KINDS, keys_of
+from .event_fields import KINDS, selectable_keys
 from .network_and_raft import NETWORKS
 from .now_schema import ServiceKeys
 from .properties import SUBJECTLESS_KEYS
@@ -258,7 +258,7 @@ def _with_event_fields(schema: JsonSchema) -> JsonSchema:
     schema["allOf"] = [
         {
             "if": {"properties": {"event": {"const": name, "description": meaning}}},
-            "then": {"propertyNames": {"enum": list(dict.fromkeys([*keys, *keys_of(KINDS[name])]))}},
+            "then": {"propertyNames": {"enum": list(dict.fromkeys([*keys, *selectable_keys(KINDS[name])]))}},
         }
         for name, meaning in describe_events()
     ]

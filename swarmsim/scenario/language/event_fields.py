@@ -1,28 +1,63 @@
-"""Says what the fields of events hold, and how a count in `expect` compares them with the values in the file."""
+"""Says what the fields of events hold, and how they are compared with the values in a file."""
 
 from __future__ import annotations
 
 import re
-from enum import Enum, EnumType
+from enum import Enum, EnumType, auto
 from functools import cache
-from types import NoneType, UnionType
-from typing import Any, cast, get_args, get_origin
+from types import NoneType
+from typing import Any, get_args, get_origin
 
-from swarmsim.text import closest_match, format_names, suggest
-from swarmsim.trace.events import EVENTS, EndlessLoopFound
+from swarmsim.api.image_names import matches_reference
+from swarmsim.text import format_names, suggest
+from swarmsim.trace.disturbs import Disturbs, Effect
+from swarmsim.trace.events import EVENTS, EndlessLoopFound, TaskChanged
 from swarmsim.trace.recorder import to_json_value
+from swarmsim.world.sim.registry import pull_errors
 from ..faults.base import Fault
 from .vocabulary import VERBS
 
 KINDS: dict[str, Any] = {kind.__name__: kind for kind in EVENTS}
 
-NODE_FIELDS = (
-    "node", "nodes", "peer", "peers", "leader", "manager", "managers", "workers", "hosts", "via", "src", "dst", "to",
-    "callers", "former", "holder", "asked_by", "asked_last", "candidate", "voted_for", "members", "outgoing", "helper",
-    "remaining", "not_tried", "declined",
-)  # fmt: skip
-SERVICE_FIELDS = ("service", "needs", "source", "proxy", "affected")
-ID_FIELDS = ("task", "tasks", "replacement", "id", "never_suitable")
+
+class Holds(Enum):
+    """The kind of a field, which decides how its values are written and compared."""
+
+    NODE = auto()
+    SERVICE = auto()
+    TASK = auto()
+    NETWORK = auto()
+    OBJECT = auto()  # a network, secret, config, volume or service
+    TARGET = auto()  # whatever a step can name
+    IMAGE = auto()
+    ENTRY = auto()
+    PORT = auto()
+    TIME = auto()
+    MESSAGE = auto()
+    VALUE = auto()  # a number, a flag or a word
+    INTERNAL = auto()  # an ID or a table, which no file can name
+
+
+#: The fields of each kind, by `field` or by `Event.field`. `holds` derives the others.
+_FIELDS = {
+    Holds.NODE: "node nodes peer peers leader manager managers workers hosts via src dst to callers former holder "
+    "asked_by asked_last candidate voted_for members outgoing helper remaining not_tried declined hostname "
+    "never_suitable NodeChanged.id RoleTaken.id",
+    Holds.SERVICE: "service needs source proxy affected",
+    Holds.TASK: "FaultStarted.tasks",
+    Holds.NETWORK: "network",
+    Holds.OBJECT: "name secrets sources",
+    Holds.TARGET: "target",
+    Holds.IMAGE: "image",
+    Holds.ENTRY: "entry faults",
+    Holds.PORT: "ports PortBlocked.port",
+    Holds.TIME: "after delay duration grace heartbeat_period limit monitor per pull_delay refresh restart_delay "
+    "run_time saved signalled_at silent start_time stop_grace takes timeout timer until update_delay wait within",
+    Holds.MESSAGE: "changes detail error explanation lost message reason refused request text why",
+    Holds.VALUE: "values ReadAsked.request ReadAnswered.request ContainerExited.why PullDenied.why",
+    Holds.INTERNAL: "id replacement session task",
+}
+_HOLDS = {key: kind for kind, keys in _FIELDS.items() for key in keys.split()}
 
 _WAYS_OFF = ("power", "process", "engine", "stopped")
 _OBJECTS = ("network", "secret", "config", "volume")
@@ -32,8 +67,11 @@ _TEXT_VALUES = {
     "action": ("CREATE", "UPDATE", "REMOVE"),
     "claim": ("suspected", "dead"),
     "condition": ("any", "on-failure", "none"),
+    "declared": tuple(Disturbs),
+    "declared_effect": tuple(filter(None, Effect)),
     "direction": ("both", "in", "out"),
     "disk_problem": ("full", "corrupt"),
+    "fallback": ("TCP",),
     "health": ("starting", "healthy", "unhealthy"),
     "mode": ("replicated", "global", "replicated-job", "global-job"),
     "off": _WAYS_OFF,
@@ -47,6 +85,7 @@ _TEXT_VALUES = {
     "ObjectChanged.kind": _OBJECTS,
     "PullDenied.why": ("no credentials", "expired credentials"),
     "RepairMade.kind": _REPAIRS,
+    "SteppedDown.why": ("higher term", "no quorum heard in an election timeout", "no longer a member"),
 }
 
 
@@ -73,58 +112,92 @@ def keys_of(kind: Any) -> tuple[str, ...]:
     return tuple(dict.fromkeys([*kind._fields, *(["service"] if names_task(kind) else [])]))
 
 
+def selectable_keys(kind: Any) -> list[str]:
+    return [key for key in keys_of(kind) if holds(kind, key) is not Holds.INTERNAL]
+
+
 def why_no_field(kind: Any, key: Any) -> str:
-    keys = keys_of(kind)
+    keys = selectable_keys(kind)
     listed = f"its fields are {format_names(keys, len(keys))}" if keys else "it has none"
     hint = suggest(str(key), (*keys, "count"), listed)
-    return "" if key in keys else f"`{kind.__name__}` has no field `{key}`; {hint}"
+    return "" if key in keys_of(kind) else f"`{kind.__name__}` has no field `{key}`; {hint}"
 
 
-def member_type(kind: Any, key: str) -> Any:
-    """Return the type of a field or, for a list, of its members. Of proposed `values`, only the texts are compared."""
-    field_type = str if key == "values" else kind.__annotations__.get(key, str)
-    return get_args(field_type)[0] if get_origin(field_type) is tuple else field_type
-
-
-def impossible_value(field_type: Any, value: str) -> str:
-    """Return an error if an event's field of this type can never have the value, and otherwise ""."""
-    allowed: list[str] = []
-    alternatives = get_args(field_type) if isinstance(field_type, UnionType) else (field_type,)
-    for kind in alternatives:
-        if kind is int and re.fullmatch(r"-?\d+", value):
-            return ""
-        if kind is bool or kind is NoneType:
-            allowed += ["True", "False"] if kind is bool else ["None"]
-        elif isinstance(kind, EnumType):
-            allowed += [str(to_json_value(member)) for member in cast(type[Enum], kind)]
-        elif kind is not int:
-            return ""  # a text or a list can have any value
-    if value in allowed:
-        return ""
-    close = closest_match(value, allowed) or closest_match(value.upper(), allowed)
-    hint = f"did you mean `{close}`?" if close else f"write {format_names(allowed) or 'an integer'}"
-    return f"`{value}` never occurs in this field; {hint}"
-
-
-def has_one_of(event: Any, key: str, values: tuple[str, ...]) -> bool:
-    """Return whether the field, or one of its members, matches one of the values of a count."""
-    kind = type(event)
-    actual = getattr(event, key) if key in kind._fields else event.name.partition(".")[0]  # the `service` of a task
-    if key == "values":
-        return any(text in values for _, text in actual)
+@cache
+def holds(kind: Any, key: str) -> Holds:
     if key == "name" and names_task(kind):
-        return _without_join_number(actual) in values or actual.partition(".")[0] in values
-    texts = [str(to_json_value(member)) for member in (actual if isinstance(actual, tuple) else [actual])]
-    if key in NODE_FIELDS:
-        return any(_without_join_number(text) in values for text in texts)
-    if key in (*SERVICE_FIELDS, "entry") or text_values(kind, key) or member_type(kind, key) is not str:
-        return any(text in values for text in texts)
-    return any(_is_part(value, text) for value in values for text in texts)
+        return Holds.TASK
+    is_table = any(get_origin(each) is tuple for each in _member_types(kind, key))
+    return _HOLDS.get(f"{kind.__name__}.{key}") or _HOLDS.get(key, Holds.INTERNAL if is_table else Holds.VALUE)
 
 
-def _without_join_number(name: str) -> str:
-    """A host that has joined again is the node `w1~2` in the store."""
-    return name.partition("~")[0]
+def names_nodes(key: str) -> bool:
+    return _HOLDS.get(key) in (Holds.NODE, Holds.TARGET)
+
+
+def is_list(kind: Any, key: str) -> bool:
+    hint = kind.__annotations__.get(key)
+    return any(get_origin(each) is tuple for each in (hint, *get_args(hint)))
+
+
+def _member_types(kind: Any, key: str) -> list[Any]:
+    """Return the types that a field or, for a list, its members can have. Proposed `values` are their texts."""
+    hint = str if key == "values" else kind.__annotations__.get(key, str)
+    types = (hint,) if get_origin(hint) in (tuple, None) else get_args(hint)
+    return [get_args(each)[0] if get_origin(each) is tuple else each for each in types]
+
+
+def has_type(kind: Any, key: str, member_type: type) -> bool:
+    return member_type in _member_types(kind, key)
+
+
+def fixed_values(kind: Any, key: str) -> list[str]:
+    """Return the words that a field can have. It can also have any integer or, if it has no words, any text."""
+    words = [*map(str, text_values(kind, key))]
+    for each in _member_types(kind, key):
+        members = each if isinstance(each, EnumType) else {bool: (True, False), NoneType: (None,)}.get(each, ())
+        words += [str(to_json_value(member)) for member in members]
+    return words
+
+
+def field_matches(event: Any, key: str, values: tuple[str, ...], as_whole: bool) -> bool:
+    """Return whether a member of the field is one of the values or, with `as_whole`, whether the lists are equal."""
+    event_type: Any = type(event)
+    kind = holds(event_type, key)
+    actual = getattr(event, key) if key in event._fields else event.name.partition(".")[0]  # the `service` of a task
+    members = [text for _, text in actual] if key == "values" else actual if isinstance(actual, tuple) else [actual]
+    texts = [str(to_json_value(member)) for member in members]
+    # Earlier releases reported every failed pull with this error, and their scenarios may wait for it.
+    is_old_error = key == "error" and event_type is TaskChanged and f"No such image: {event.image}" in values
+    if is_old_error and actual in pull_errors(event.image):
+        return True
+    if not as_whole:
+        return any(is_match(kind, value, text) for value in values for text in texts)
+    if key in ("terms", "values", "rollback_pace"):  # the other lists have no order
+        return texts == list(values)
+    has_all = all(any(is_match(kind, value, text) for text in texts) for value in values)
+    return has_all and all(any(is_match(kind, value, text) for value in values) for text in texts)
+
+
+def is_match(kind: Holds, value: str, text: str) -> bool:
+    """Return whether a text in a field of this kind is what the parsed value names."""
+    match kind:
+        case Holds.NODE:  # a host that has joined again is the node `w1~2` in the store
+            return value in (text, text.partition("~")[0])
+        case Holds.TASK:  # events name the task in slot 0 of a job after its node
+            service, _, slot = text.partition(".")
+            return value in (text, text.partition("~")[0], service, f"{service}.{slot if slot.isdigit() else 0}")
+        case Holds.OBJECT:
+            return value == text.removeprefix("volume ")
+        case Holds.TARGET:
+            return value in (text, *text.split(", "))
+        case Holds.IMAGE:
+            return value == text or matches_reference(text, value)
+        case Holds.PORT:  # `7946/tcp`, or `*:8080->80/tcp`, whose published port is 8080
+            return value in (text, *re.findall(r"\d+", text)[:1])
+        case Holds.MESSAGE:
+            return _is_part(value, text)
+    return value == text
 
 
 def _is_part(part: str, text: str) -> bool:

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from enum import Enum
-from typing import Any, get_args
+from typing import Any
 
 from swarmsim.trace.events import EVENTS
-from swarmsim.trace.recorder import describe_events, to_json_value
-from .event_fields import keys_of, member_type, text_values
+from swarmsim.trace.recorder import describe_events
+from .event_fields import fixed_values, holds, is_list, selectable_keys
 from .event_needs import why_not_countable
 
 #: The remark for an event, by whether `expect` refuses it in a swarm and in a Raft-only cluster.
@@ -24,14 +23,15 @@ def event_rows() -> list[tuple[str, str]]:
     meanings, rows = dict(describe_events()), []
     for kind in EVENTS:
         name = kind.__name__
-        fields = ", ".join(_field(kind, key) for key in keys_of(kind))
+        fields = ", ".join(_field(kind, key) for key in selectable_keys(kind))
         remark = _REMARKS[bool(why_not_countable(name, False)), bool(why_not_countable(name, True))]
         rows.append((name, f"{meanings[name]} Fields: {fields or 'none'}.{remark}"))
     return rows
 
 
 def _field(kind: Any, key: str) -> str:
-    hint = member_type(kind, key)
-    enums = [part for part in (hint, *get_args(hint)) if isinstance(part, type) and issubclass(part, Enum)]
-    values = [str(to_json_value(member)) for enum in enums for member in enum] or text_values(kind, key)
-    return f"`{key}` ({', '.join(values)})" if values else f"`{key}`"
+    words = [word for word in fixed_values(kind, key) if word not in ("True", "False", "None")]
+    what = holds(kind, key).name.lower()
+    is_obvious = what in ("value", key.removesuffix("s"))
+    notes = [*(["list"] if is_list(kind, key) else []), *(words or ([] if is_obvious else [what]))]
+    return f"`{key}` ({', '.join(notes)})" if notes else f"`{key}`"

@@ -9,17 +9,15 @@ from typing import Any
 
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
-from swarmsim.trace.events import TaskChanged
-from swarmsim.trace.recorder import to_json_value
-from swarmsim.world.sim.registry import pull_errors
 from ..faults.base import Fault
 from ..moment import Moment
 from ..steps.base import Step
-from .event_fields import KINDS, SERVICE_FIELDS, has_one_of, names_task
+from .event_fields import KINDS, Holds, field_matches, holds, names_task
 from .event_needs import EVENT_NEEDS
 from .expectation import Expectation
 from .properties import Need
 from .rates import Rate
+from .selectors import SelectorList
 from .time_refs import RunbookStep, TimeRef, entry_path
 
 __all__ = ["EventCondition", "Expectation", "TimelineEntry"]
@@ -27,14 +25,14 @@ __all__ = ["EventCondition", "Expectation", "TimelineEntry"]
 
 @dataclass(frozen=True)
 class EventCondition:
-    """A condition such as `when: {event: TaskPlaced, count: 3}`, which waits for the third match after `at`."""
+    """Selects events, for a count or for `when`. `when: {event: TaskPlaced, count: 3}` waits for the third match."""
 
     event: str
-    fields: tuple[tuple[str, str], ...]  # field names and their required values, formatted as in the trace
+    fields: tuple[tuple[str, str], ...]  # field names and their values, as written
     count: int
-    #: The fields that `has_one_of` compares, with their values. In `expect`, these are all fields, and binding replaces
-    #: the node selectors among the values by names.
+    #: The fields with their parsed values. `ScenarioBinding.events` must resolve them before `matches` is called.
     accepted: tuple[tuple[str, tuple[Any, ...]], ...] = ()
+    whole_lists: tuple[str, ...] = ()  # the fields that are lists, and for which a list is written
 
     @property
     def text(self) -> str:
@@ -54,25 +52,25 @@ class EventCondition:
     def is_about_tasks(self) -> bool:
         return names_task(self.kind)
 
+    @property
+    def nodes(self) -> SelectorList | None:
+        parts = tuple(value for _, values in self.accepted for value in values if not isinstance(value, str))
+        return SelectorList(parts) if parts else None
+
     def names_service(self, key: str) -> bool:
         """Return whether the values of this field are services, or tasks of services."""
-        return key in SERVICE_FIELDS or (key == "name" and self.is_about_tasks)
+        return holds(self.kind, key) in (Holds.SERVICE, Holds.TASK)
+
+    def names_network(self, key: str) -> bool:
+        return holds(self.kind, key) is Holds.NETWORK
+
+    def is_time(self, key: str) -> bool:
+        return holds(self.kind, key) is Holds.TIME
 
     def matches(self, event: object) -> bool:
-        if type(event).__name__ != self.event:
-            return False
-        accepted = dict(self.accepted)
-        return all(
-            has_one_of(event, key, accepted[key]) if key in accepted else _has_value(event, key, value)
-            for key, value in self.fields
+        return type(event) is self.kind and all(
+            field_matches(event, key, values, key in self.whole_lists) for key, values in self.accepted
         )
-
-
-def _has_value(event: object, key: str, value: str) -> bool:
-    # Earlier releases reported every failed pull with this error, and their scenarios may wait for it.
-    if key == "error" and isinstance(event, TaskChanged) and value == f"No such image: {event.image}":
-        return event.error in pull_errors(event.image)
-    return str(to_json_value(getattr(event, key))) == value
 
 
 @dataclass(frozen=True)

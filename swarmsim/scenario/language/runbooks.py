@@ -17,6 +17,7 @@ from dataclasses import replace
 from typing import Any
 
 from swarmsim.api.values import Micros, parse_duration
+from .event_fields import names_nodes
 from .problems import Path, ProblemCollector
 from .repetition import MAX_ENTRIES, EntryDraft, Runbook, node_batches, nth_label
 from .resolved import TimelineEntry
@@ -134,7 +135,7 @@ def _for_nodes(step: EntryDraft, nodes: list[str], labels: Mapping[str, str], pr
         for key, value in when.items():
             if "event" in when and value == EACH:
                 when[key] = _only_node(nodes, (*step.path, "when", key), problems)
-            elif key in ("node", "nodes", "leader"):
+            elif key in ("node", "nodes", "leader") or ("event" in when and names_nodes(key)):
                 when[key] = _replace_each(value, nodes, labels)
     changes = {key: value for key, value in changes.items() if value is not None}
     return replace(step, action=action.model_copy(update=changes), when=when)

@@ -154,6 +154,10 @@ class KnownNames:
     stacks: Sequence[str] = ()
     later_labels: Sequence[str] = ()  # the keys of the labels that nodes can get during the run
     images: Sequence[str] = ()  # the services' images that are named by tag
+    all_images: Sequence[str] = ()  # also those that are named by digest
+    networks: Sequence[str] = ()
+    objects: Sequence[str] = ()  # secrets, configs, the sources of mounts, and the targets of steps
+    has_live_entries: bool = False  # or will get them, in a lesson
     roles_unknown: bool = False  # only the run can show whether a host is in a swarm, and in which role
     has_own_logic: bool = False  # the scenario has a user's command or orchestrator
     allows_any_service: bool = False  # a user's command or orchestrator may create services with any name

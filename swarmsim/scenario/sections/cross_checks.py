@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from math import inf
 from typing import TYPE_CHECKING, Any, cast
 
 from swarmsim.api.specs import Global, GlobalJob, Replicated, ServiceSpec
@@ -13,7 +14,7 @@ from ..language.cluster_schema import CSI, ClusterConfig, HostConfig
 from ..language.event_needs import why_not_countable
 from ..language.problems import ProblemCollector
 from ..language.properties import LOG_KEYS
-from ..language.resolved import Expectation, TimelineEntry
+from ..language.resolved import EventCondition, Expectation, TimelineEntry
 from ..language.schema import COMPOSE_KEYS, CommandConfig
 from ..language.selectors import KnownNames
 from ..language.vocabulary import VERBS
@@ -73,19 +74,23 @@ def check_counted_tasks(
     may_scale: bool,
     problems: ProblemCollector,
 ) -> None:
-    """Reject a count of the events of a task that its service cannot have. With `may_scale`, any slot can exist."""
+    """Reject a selection of the events of a task that its service cannot have. With `may_scale`, any slot can exist."""
     may_scale = may_scale or any(entry.verb in ("scale", "update", "deploy", "create", "api") for entry in timeline)
-    for item in (item for item in expect if item.subject == "event" and item.target.is_about_tasks):
-        for name in dict(item.target.accepted).get("name", ()):
+    conditions = [*((("expect", e.index), e.target) for e in expect), *(((*e.path, "when"), e.when) for e in timeline)]
+    for path, events in conditions:
+        is_about_tasks = isinstance(events, EventCondition) and events.is_about_tasks
+        for name in dict(events.accepted).get("name", ()) if is_about_tasks else ():
             service, _, slot = name.partition(".")
             mode = services[service].mode if slot and service in services else None
             if isinstance(mode, Global | GlobalJob) and slot.isdigit():
                 hint = f"the tasks of a global service are named after their nodes, as in {service}.NODE"
-            elif isinstance(mode, Replicated) and not (slot.isdigit() and (may_scale or int(slot) <= mode.replicas)):
+            elif isinstance(mode, Replicated) and not (
+                slot.isdigit() and 0 < int(slot) <= (inf if may_scale else mode.replicas)
+            ):
                 hint = f"{service} has {count_of(mode.replicas, 'replica')}, so write {service}.1 or {service}"
             else:
                 continue
-            problems.add(("expect", item.index, "name"), f"`name`: unknown task `{name}`; {hint}")
+            problems.add((*path, "name"), f"`name`: unknown task `{name}`; {hint}")
 
 
 def check_log_conditions(timeline: list[TimelineEntry], expect: list[Expectation], problems: ProblemCollector) -> None:

@@ -15,7 +15,7 @@ from swarmsim.api.values import format_duration, format_times
 from swarmsim.text import closest_match, describe_value, format_names, quoted_number_error, suggest
 from ..compose.reader import KeyPath
 from ..language import selectors
-from ..language.event_fields import KINDS, impossible_value, why_no_field
+from ..language.event_fields import KINDS
 from ..language.expectation import format_spec_field
 from ..language.hints import intended_word, likely_keys
 from ..language.problems import ProblemCollector, allowed_keys
@@ -25,7 +25,7 @@ from ..language.schema import SUBJECTS, AllServices, EventExpectation, TimingKey
 from ..language.selectors import KnownNames
 from ..language.time_refs import STEADY, AnchorResolver, TimeRef
 from ..language.vocabulary import FUTURE_KEYS
-from .event_counts import parse_counted_events
+from .event_counts import parse_event_fields
 
 _OLD_TEST = re.compile(r"(?:#.*\n)*# Played by hand\.\r?\n((?:#.*\n)*)# Saved by swarmsim 0\.6\.0: scenario\.")
 _END = TimeRef("end")
@@ -65,16 +65,9 @@ def _parse_event_condition(
     if type(count) is not int or count < 1:
         text = quoted_number_error(count) or f"`count: {count}` is not a valid number of events; write count: 3"
         problems.add((*path, "count"), text)
-    kind, accepted = KINDS[name], []
+        count = 1
     fields = {key: value for key, value in data.items() if key not in ("event", "count")}
-    for key, value in fields.items():
-        if error := why_no_field(kind, key):
-            problems.add((*path, key), error)
-        elif key not in kind._fields:
-            accepted.append((key, (problems.check_key((*path, key), known.service, value, True),)))
-        elif error := impossible_value(kind.__annotations__[key], str(value)):
-            problems.add((*path, key), f"`{key}`: {error}")
-    return EventCondition(name, tuple((str(key), str(value)) for key, value in fields.items()), count, tuple(accepted))
+    return parse_event_fields(name, fields, known, path, problems, count)
 
 
 def _is_event(name: Any, path: KeyPath, problems: ProblemCollector) -> bool:
@@ -92,24 +85,24 @@ def _parse_event_count(
 ) -> Expectation | None:
     """Parse an item of `expect` that has the key `event`. The keys that its model lacks are the event's fields."""
     problems_before = len(problems.collected)
-    if key := next((key for key in ("at", "within", "reached_within", "after") if key in data), None):
+    if not _is_event(data["event"], path, problems):
+        return None
+    timing_keys = (key for key in ("at", "within", "reached_within", "after") if key in data)
+    if key := next((key for key in timing_keys if key not in KINDS[data["event"]]._fields), None):
         text = f"`event` is a counter and cannot be used with `{key}`; use from: and until: to set the period"
         problems.add((*path, key), text)
-        return None
-    if not _is_event(data["event"], path, problems):
         return None
     fields = {key: value for key, value in data.items() if key not in allowed_keys(EventExpectation)}
     model = problems.validate(EventExpectation, {k: v for k, v in data.items() if k not in fields}, path, "`event`")
     if model is None or known is None:
         return None
-    events = parse_counted_events(model.event, fields, known, path, problems)
+    events = parse_event_fields(model.event, fields, known, path, problems)
     if check_anchors:
         _check_time_refs(model, known.entries, path, problems)
     _check_period(model, path, problems)
     if len(problems.collected) > problems_before:
         return None
     period = [f"{key} {time}" for key, time in (("from", model.from_), ("until", model.until)) if time]
-    nodes = tuple(value for _, values in events.accepted for value in values if not isinstance(value, str))
     return Expectation(
         index=index,
         line=problems.line(path),
@@ -120,7 +113,7 @@ def _parse_event_count(
         from_=model.from_,
         until=model.until,
         nothing_happens=model.nothing_happens,
-        nodes=selectors.SelectorList(nodes) if nodes else None,
+        nodes=events.nodes,
     )
 
 

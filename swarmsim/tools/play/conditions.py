@@ -7,10 +7,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 from functools import partial
 from typing import Any, NamedTuple
 
-from swarmsim.analysis.checks import judge
+from swarmsim.analysis.checks import ScenarioBinding, judge
 from swarmsim.analysis.checks.verdict import Counts, format_counts, in_counts
 from swarmsim.analysis.web.recording import RecordedServer, Recording
 from swarmsim.api.values import Micros
@@ -148,9 +149,9 @@ def _check_message_count(kind: str, counts: Counts, evidence: Evidence) -> str:
 
 
 def _check_event_count(expected: EventCondition, counts: Counts, evidence: Evidence) -> str:
-    actual = sum(
-        recorded.at >= evidence.since and expected.matches(recorded.event) for recorded in evidence.result.trace
-    )
+    result = evidence.result
+    events = ScenarioBinding(result.scenario, result.history).events(expected, [])
+    actual = sum(recorded.at >= evidence.since and events.matches(recorded.event) for recorded in result.trace)
     fields = "".join(f", {key}: {value}" for key, value in expected.fields)
     return "" if in_counts(actual, counts) else f"{actual} × {expected.event}{fields}, expected {format_counts(counts)}"
 
@@ -187,7 +188,7 @@ def read_condition(
 
     if kind == "event":
         rest = {key: value for key, value in data.items() if key != "count"} | {"event": str(data["event"])}
-        condition = expectations.parse_condition(rest, scenario.known, path, problems)
+        condition = expectations.parse_condition(rest, replace(scenario.known, has_live_entries=True), path, problems)
         if not isinstance(condition, EventCondition):
             return None
         return partial(_check_event_count, condition, counts("count"))

@@ -15,6 +15,7 @@ from swarmsim.api.values import Micros
 from swarmsim.scenario.language.expectation import Expectation
 from swarmsim.scenario.language.time_refs import TimeRef
 from swarmsim.text import format_seconds
+from swarmsim.trace.events import ObjectChanged
 from ..verdict import Batch, BoundExpectation, EntryToCheck
 
 _NEED_ROUTES = ("reachable_within", "serving", "lost")
@@ -96,7 +97,7 @@ class ScenarioBinding:
         missing: list[str] = []  # the reasons why a time or a name could not be resolved
         anchor = batch or source.after
         names = self._resolve_names(source, batch, missing)
-        events = self._resolve_events(source.target, missing) if source.subject == "event" else None
+        events = self.events(source.target, missing) if source.subject == "event" else None
         nodes = None if source.nodes is None or events else self._resolve_nodes(source.nodes, batch, missing)
         seen_by = None if source.seen_by is None else self._resolve_nodes(source.seen_by, batch, missing)
         # A node does not observe itself, so the only observer is judged only if no other node is named. It then fails.
@@ -191,13 +192,16 @@ class ScenarioBinding:
             return (source.target,)  # `leader: any` or `leader: none`
         return self._resolve_nodes(source.target, batch, missing)
 
-    def _resolve_events(self, events: Any, missing: list[str]) -> Any:
-        """Return the `EventCondition` of a count with the names of its nodes, and the full names of its services."""
+    def events(self, events: Any, missing: list[str]) -> Any:
+        """Return an `EventCondition` with the names of its nodes, its services' full names, and its networks' IDs."""
 
         def resolve(key: str, value: Any) -> tuple[str, ...]:
             if not isinstance(value, str):
                 return self._resolve_nodes(value, None, missing)
-            return (self._resolve_service(value) if events.names_service(key) else value,)
+            if events.names_network(key):
+                return (value, *(r.event.id for r in self.history.trace.of(ObjectChanged) if r.event.name == value))
+            service, dot, slot = value.partition(".")
+            return (self._resolve_service(service) + dot + slot if events.names_service(key) else value,)
 
         accepted = ((key, tuple(name for v in values for name in resolve(key, v))) for key, values in events.accepted)
         return replace(events, accepted=tuple(accepted))

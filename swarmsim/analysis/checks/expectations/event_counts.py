@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from swarmsim.analysis.history import History
@@ -80,6 +81,11 @@ def _including(counted: list[Recorded], history: History) -> str:
 def _describe(e: BoundExpectation, counts: Counts) -> str:
     """Return a text such as `at most 3 RestartScheduled events with service web from 10.0 s on`."""
     number = format_counts(counts)
-    fields = join_and([f"{key} {value or 'empty'}" for key, value in e.events.fields], len(e.events.fields))
+    fields = join_and([_describe_field(e.events, *field) for field in e.events.fields], len(e.events.fields))
     text = f"{number} {e.events.event} event{'' if number.split()[-1] == '1' else 's'}{fields and f' with {fields}'}"
     return text if e.at_end else f"{text} {describe_timing(e)}"
+
+
+def _describe_field(events: Any, key: str, value: str) -> str:
+    with_units = re.sub(r"(?<![\w.])\d+(?=$|[],])", r"\g<0> µs", value) if events.is_time(key) else value
+    return f"{key} {value or 'empty'}" if with_units == value else f"a {key} of {with_units}"
