@@ -126,7 +126,8 @@ def test_each_value_of_a_run_selects_its_event_and_no_longer_name(source: str | 
     assert [verdict.name for verdict in result.verdicts[: len(cases)] if verdict.state != "FAIL"] == []
     binding = ScenarioBinding(result.scenario, result.history)
     for ((_, key), event), expectation in zip(cases, result.scenario.expect, strict=False):
-        if holds(type(event), key) in NAMES and (value := getattr(event, key, None)):
+        value = getattr(event, key, None)
+        if holds(type(event), key) in NAMES and value and value[-1] != ".":  # `job.` goes on with any node's name
             for form in ("{}1", "{}-x", "x-{}"):
                 longer = tuple(map(form.format, value)) if isinstance(value, tuple) else form.format(value)
                 assert not binding.events(expectation.target, []).matches(event._replace(**{key: longer}))
