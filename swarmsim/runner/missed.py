@@ -9,7 +9,7 @@ An expectation is in doubt if its condition was never disturbed, or if an entry 
 
 It has been tested all the same if another entry hit its subject, or took away the leader. A fault *touches* a service
 if it hits one of its tasks or a node that has one, or had one when it was drained, or if the service has an outage
-while the fault is active.
+while the fault is active, before the next fault or command.
 
 An expectation is also untested if its period ends at a named moment that came before the first fault or command. So is
 a `running` or `serving` with `from` if neither `until` nor `duration` is set, and the run ends before a container has
@@ -81,11 +81,9 @@ def find_missed(
 
 
 def _in_period(e: BoundExpectation, entries: Sequence[TimelineAction]) -> list[TimelineAction]:
-    """Return the entries that `after` names, and those that begin or end in the period that is judged."""
+    """Return the entries that begin or end in the period, or at `after`, which ignores what later entries do."""
     periods = [
-        Period(part.from_, part.until or FOREVER)
-        if part.after is None
-        else Period(part.after, part.after + (part.within[1] if part.within else part.restored_within or 0) + 1)
+        Period(part.from_, part.until or FOREVER) if part.after is None else Period(part.after, part.after + 1)
         for part in e.parts()
     ]
     named = {part.entry for part in e.parts()} - {""}
@@ -98,17 +96,19 @@ def _in_period(e: BoundExpectation, entries: Sequence[TimelineAction]) -> list[T
 
 
 def _is_tested(e: BoundExpectation, entries: Sequence[TimelineAction], scenario: Scenario, history: History) -> bool:
-    """Return whether one of the entries hit the expectation's subject, or was under way when the leader was lost."""
+    """Return whether one of the entries hit the expectation's subject, or took away the leader."""
     entries = [entry for entry in entries if entry.label or not isinstance(entry.event, StepSent)]  # skip the set-up
     losses = [since for since, _ in history.without_leader]
-    if any(entry.at <= at <= (entry.ended_at or FOREVER) for entry in entries for at in losses):
+    managers = _managers(history)
+    on_managers = [entry for entry in entries if _hits_host(entry, managers)]
+    if any(entry.at <= at <= (entry.ended_at or FOREVER) for entry in on_managers for at in losses):
         return True
     if e.subject == "service":
         names = _tested_services(scenario, history, [e])
         return not names or any(_hits_service(entry, names, history) for entry in entries)
-    if e.restored_within is not None:
+    if e.restored_within:  # only a lost leader tests how soon it is replaced; `0s` says that it is never lost
         return False
-    nodes = set(e.names) if e.subject == "node" else _managers(history)
+    nodes = set(e.names) if e.subject == "node" else managers
     hit = (entry.event.hit_nodes if isinstance(entry.event, FaultStarted) else entry.nodes for entry in entries)
     return any(e.subject == "event" or not nodes.isdisjoint(names) for names in hit)
 
@@ -176,6 +176,9 @@ def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> 
     if e.property == "uptime":
         advice = "use a longer `duration`" if scenario.has_rates else "add {crash: nodes, mtbf: 30d, mttr: 1h}"
         return f"nothing failed; {advice}; {_IF_INTENDED}"
+    was_down = e.subject == "service" and any(history.downtime[n].outages for n in e.names if n in history.downtime)
+    if e.restored_within is None and was_down:
+        return f"only other entries disturbed the service; name one of them in `after`; {_IF_INTENDED}"
     if e.restored_within is None:
         advice = "to check a recovery, use `restored_within`; " if e.subject == "service" else ""
         return f"its condition held throughout; {advice}{_IF_INTENDED}"
@@ -245,10 +248,11 @@ def _managers(history: History) -> set[str]:
     return {name for name, node in history.nodes.by_name.items() if any(node.member.values)}
 
 
-def _hits_host(fault: TimelineAction, nodes: set[str]) -> bool:
-    """Return whether the fault hits one of these nodes itself, rather than a task on it."""
-    e = _event(fault)
-    return not e.tasks and not nodes.isdisjoint(e.hit_nodes)
+def _hits_host(entry: TimelineAction, nodes: set[str]) -> bool:
+    """Return whether the entry hits one of these nodes itself, rather than a task on it."""
+    if isinstance(entry.event, FaultStarted):
+        return not entry.event.tasks and not nodes.isdisjoint(entry.event.hit_nodes)
+    return not nodes.isdisjoint(entry.nodes)
 
 
 def _faults(history: History) -> list[TimelineAction]:
@@ -266,7 +270,9 @@ def _touches(fault: TimelineAction, names: Sequence[str], history: History) -> b
     until = fault.at if e.at_once else fault.ended_at or history.end
     if any(service_of(task) in names for task in e.tasks):
         return True
-    if any(o.since <= until and fault.at < o.until for name in names for o in history.unreachable[name].outages):
+    later = (related.Disturbance(action.at, action) for action in history.entries.actions if action.at > fault.at)
+    alone_until = min([until, *(other.at - 1 for other in later if other.disturbs is not Disturbs.NOTHING)])
+    if any(o.since <= alone_until and fault.at < o.until for name in names for o in history.unreachable[name].outages):
         return True
     nodes = () if e.tasks else e.hit_nodes
     drained_at = _drained_before(fault, history)

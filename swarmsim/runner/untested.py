@@ -7,6 +7,7 @@ acted. It is the last step of judging, so that commands with several runs can un
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from swarmsim.analysis.checks import UNKNOWN, TimelineCheck, Verdict
@@ -25,16 +26,18 @@ def untested_verdicts(scenario: Scenario, verdicts: Sequence[Verdict], unused: S
     reasons = {(item.subject, item.line): item for item in reversed(unused) if item.kind == EXPECTATION}
     expectations = [e for e in scenario.expect if (e.text, e.line) in reasons.keys() & passed and not e.nothing_happens]
     for e in expectations:
-        yield _unknown(e.text, f"`{e.text}` was not tested", reasons[e.text, e.line].reason, e.line)
-    if any(e.nothing_happens for e in scenario.expect):
-        return
-    missed = [item for item in unused if item.kind == FAULT]
+        verdict = _unknown(e.text, f"`{e.text}` was not tested", reasons[e.text, e.line].reason, e.line)
+        yield replace(verdict, undisturbed=passed[e.text, e.line].undisturbed)
+    accepts = [e.nothing_happens for e in scenario.expect]
+    missed = [item for item in unused if item.kind == FAULT and not any(accepts)]
     if missed and not expectations and (TimelineCheck.name, 0) in passed and _are_all_faults(missed, scenario):
         advice = "change the fault, or add nothing_happens: true to an expectation"
         headline = f"nothing was tested, as `{missed[0].subject}` hit nothing"
         yield _unknown(TimelineCheck.name, headline, f"{missed[0].reason}; {advice}")
-    for item in (item for item in unused if item.kind == COMPONENT and not scenario.states_rule):
-        advice = "use a scenario in which it acts, or add nothing_happens: true to an expectation"
+    if scenario.states_rule or (accepts and all(accepts)):
+        return
+    for item in (item for item in unused if item.kind == COMPONENT):
+        advice = "use a scenario in which it acts, or one whose expectations all have nothing_happens: true"
         yield _unknown(item.subject, f"`{item.subject}` was not tested", f"{item.reason}; {advice}")
 
 

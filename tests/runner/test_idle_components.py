@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 import swarmsim
-from swarmsim.analysis.checks.warnings import COMPONENT
 from swarmsim.cli.app import main
 from swarmsim.components import RestartSupervisor
 from swarmsim.scenario.files.writer import as_file
@@ -21,11 +19,11 @@ FRONTEND = {"services": {"web": WEB, "frontend": WEB}}
 
 
 def run(kind: type, **keys: Any) -> swarmsim.Result:
-    return replace(swarmsim.run(swarmsim.Scenario(**KEYS | keys), components=[kind]), strict=True)
+    return swarmsim.run(swarmsim.Scenario(**KEYS | keys), components=[kind])
 
 
 def untested(result: swarmsim.Result) -> list[str]:
-    return [warning.subject for warning in result.unused if warning.kind == COMPONENT]
+    return [verdict.name for verdict in result.verdicts if verdict.is_untested]
 
 
 @pytest.mark.slow
@@ -39,10 +37,10 @@ def untested(result: swarmsim.Result) -> list[str]:
         (idle.WatchesFrontend, FRONTEND),
     ],
 )
-def test_strict_fails_exactly_the_runs_in_which_a_component_does_not_act(kind: type, keys: dict[str, Any]) -> None:
+def test_a_run_is_unknown_exactly_if_a_component_does_not_act(kind: type, keys: dict[str, Any]) -> None:
     missed, tested = run(kind), run(kind, **keys)
 
-    assert (untested(missed), missed.state) == ([kind.__name__], "FAIL")
+    assert (untested(missed), missed.state) == ([kind.__name__], "UNKNOWN")
     assert (untested(tested), tested.state) == ([], "PASS")
 
 
@@ -79,10 +77,10 @@ def test_a_class_whose_use_cannot_be_seen_is_not_reported() -> None:
     assert untested(run(Configured)) == []
 
 
-def test_an_idle_component_only_gets_a_warning_with_invariants() -> None:
+def test_an_idle_component_is_unknown_with_invariants_too() -> None:
     result = run(idle.ScalesFrontend, checks="invariants")
 
-    assert (untested(result), result.state) == (["ScalesFrontend"], "PASS")
+    assert (untested(result), result.state) == (["ScalesFrontend"], "UNKNOWN")
 
 
 def test_a_component_may_stay_idle_if_all_expectations_say_that_nothing_happens() -> None:
@@ -96,10 +94,8 @@ def test_a_component_may_stay_idle_if_all_expectations_say_that_nothing_happens(
 @pytest.mark.parametrize(
     ("command", "code"),
     [
-        ("run --out=", 0),
-        ("run --out= --strict", 1),
-        ("test -j1 --seeds 1..2", 0),
-        ("test -j1 --seeds 1..2 --strict", 1),
+        ("run --out=", 1),
+        ("test -j1 --seeds 1..2", 1),
         ("sweep -j1 --seeds 1..2 --figure= --set services.web.deploy.replicas=1,2", 0),
     ],
 )

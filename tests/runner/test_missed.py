@@ -1,13 +1,16 @@
-"""An experiment that missed gets a warning that says what to write instead, and fails with `--strict`."""
+"""What a run did not test is UNKNOWN, and the verdict says what to write instead."""
 
 from __future__ import annotations
 
+import json
+import pickle
 from dataclasses import replace
 from typing import Any
 
 import pytest
 
 import swarmsim
+from swarmsim.components import Placement
 
 Data = dict[str, Any]
 
@@ -16,60 +19,175 @@ SERVICES = {
     "web": {"image": "web:1", "deploy": {"replicas": 6}},
 }
 RESTORED = {"service": "db", "restored_within": "30s"}
+THROUGHOUT = {"service": "db", "serving": 1, "from": "steady"}
+ACCEPTED = {"nothing_happens": True}
+SWARM: Data = {"cluster": {"managers": 1, "workers": 2}, "services": SERVICES}
+THREE_MANAGERS = {"managers": 3, "workers": 1}
 MISS, KILL = {"at": "10s", "crash": "w2", "for": "1m"}, {"at": "2m", "kill": "db"}
 
 
 def run(expect: Data, *timeline: Data, **keys: Any) -> swarmsim.Result:
-    keys = {"cluster": {"managers": 1, "workers": 2}, "services": SERVICES, **keys}
+    keys = SWARM | keys
     return swarmsim.run(swarmsim.Scenario(timeline=list(timeline), expect=[expect], **keys), gossip=False)
 
 
-def strictly(result: swarmsim.Result) -> str:
-    return replace(result, strict=True).state
+def reason_of(result: swarmsim.Result) -> str:
+    """Return the text of the only verdict that did not pass, which must be untested."""
+    (verdict,) = result.failures
+    assert (verdict.state, verdict.is_untested, result.exit_code) == ("UNKNOWN", True, 1)
+    assert result.as_if_tested().passed
+    return verdict.seen
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("expect", "timeline"),
-    [(RESTORED, [MISS]), (RESTORED, [MISS, KILL]), ({"service": "db", "serving": 1, "from": "steady"}, [MISS])],
-    ids=["the only fault", "one of two faults", "a condition throughout"],
-)
-def test_a_fault_that_hits_no_replica_of_the_service_is_caveat(expect: Data, timeline: list[Data]) -> None:
-    result = run(expect, *timeline)
+@pytest.mark.parametrize("expect", [RESTORED, THROUGHOUT], ids=["a recovery", "a condition throughout"])
+def test_a_fault_that_hits_no_replica_of_the_service_tests_nothing(expect: Data) -> None:
+    assert "hit only w2, but db ran on w1; write crash: node running db.1" in reason_of(run(expect, MISS))
+    assert run(expect | ACCEPTED, MISS).passed
 
-    (warning,) = result.unused
-    assert "hit only w2, but db ran on w1; write crash: node running db.1" in warning.text
-    assert (result.state, strictly(result)) == ("PASS", "FAIL")
-    assert strictly(run(expect | {"nothing_happens": True}, *timeline)) == "PASS"
+
+def test_a_fault_that_missed_is_harmless_if_another_tests_the_expectation() -> None:
+    result = run(RESTORED, MISS, KILL)
+
+    assert (result.state, result.unused) == ("PASS", ())
+
+
+@pytest.mark.parametrize("later", [{"kill": "db"}, {"crash": "m1", "for": "3s"}], ids=str)
+@pytest.mark.parametrize("expect", [RESTORED, {"service": "db", "running": 1, "within": "30s"}], ids=str)
+def test_a_later_fault_does_not_test_what_is_expected_after_an_earlier_one(expect: Data, later: Data) -> None:
+    timeline = [{"at": "10s", "name": "first", "crash": "w2"}, {"at": "15s", "name": "second", **later}]
+
+    assert run(expect | {"after": "first"}, *timeline).state == "UNKNOWN"
+    assert run(expect | {"after": "second"}, *timeline).passed
 
 
 def test_a_partition_of_the_larger_side_misses_because_it_hits_the_smaller_one() -> None:
     result = run(RESTORED, {"at": "10s", "partition": ["m1", "w1"], "for": "5s"})
 
-    assert "hit only w2, the smaller side, but db ran on w1" in result.unused[0].text
+    assert "hit only w2, the smaller side, but db ran on w1" in reason_of(result)
 
 
 def test_the_suggested_selector_hits() -> None:
-    assert strictly(run(RESTORED, {**MISS, "crash": "node running db.1", "for": "10s"})) == "PASS"
+    assert run(RESTORED, {**MISS, "crash": "node running db.1", "for": "10s"}).passed
 
 
 def test_a_kill_of_another_service_suggests_the_replica() -> None:
-    assert "write kill: db.1" in run(RESTORED, {"at": "10s", "kill": "web.1"}).unused[0].text
+    assert "write kill: db.1" in reason_of(run(RESTORED, {"at": "10s", "kill": "web.1"}))
 
 
-def test_a_fault_of_a_manager_or_of_a_needed_service_does_not_miss() -> None:
+def test_a_fault_of_a_needed_service_does_not_miss() -> None:
     services = {**SERVICES, "db": {**SERVICES["db"], "x-sim": {"needs": {"web": "fail"}}}}
 
-    assert not run(RESTORED, {**MISS, "crash": "m1", "for": "5s"}, KILL).unused
-    assert not run(RESTORED, MISS, KILL, services=services).unused
+    assert not run(THROUGHOUT, MISS, services=services).untested
+
+
+@pytest.mark.parametrize(("updated", "state"), [("db", "PASS"), ("web", "UNKNOWN")])
+def test_a_smooth_release_tests_its_own_service(updated: str, state: str) -> None:
+    smooth = {"image": "app:1", "deploy": {"update_config": {"order": "start-first"}}}
+
+    result = run(RESTORED, {"at": "10s", "update": updated, "image": "app:2"}, services={"db": smooth, "web": smooth})
+
+    assert (result.state, result.unused, result.outages["db"]) == (state, (), [])
+
+
+@pytest.mark.parametrize(("nodes", "state"), [("leader", "PASS"), (["m2", "m3"], "PASS"), ("m2", "UNKNOWN")], ids=str)
+def test_a_lost_leader_or_quorum_tests_every_service(nodes: Any, state: str) -> None:
+    fault = {"at": "10s", "crash": nodes, "for": "20s"}
+
+    assert run(RESTORED, fault, cluster=THREE_MANAGERS, services={"db": SERVICES["db"]}).state == state
+
+
+@pytest.mark.parametrize(
+    ("limit", "node", "state"),
+    [("30s", "leader", "PASS"), ("30s", "m2", "UNKNOWN"), ("0s", "m2", "PASS"), ("0s", "w1", "UNKNOWN")],
+)
+def test_a_follower_tests_only_that_the_leader_is_never_lost(limit: str, node: str, state: str) -> None:
+    expect = {"leader": "any", "restored_within": limit}
+
+    assert run(expect, {"at": "10s", "crash": node, "for": "20s"}, cluster=THREE_MANAGERS).state == state
+
+
+def test_a_fault_of_a_service_whose_events_are_counted_does_not_miss() -> None:
+    expect = [THROUGHOUT, {"event": "ContainerExited", "service": "web", "count": 1}]
+    timeline = [{"at": "10s", "kill": "web.1"}]
+
+    assert swarmsim.run(swarmsim.Scenario(**SWARM, timeline=timeline, expect=expect)).passed
+    assert swarmsim.run(swarmsim.Scenario(**SWARM, timeline=timeline, expect=expect[:1])).state == "UNKNOWN"
 
 
 @pytest.mark.parametrize("expect", [RESTORED, {"service": "db", "running": 1, "within": "5s", "after": "10s"}])
-def test_an_expectation_that_was_never_tested_is_caveat(expect: Data) -> None:
-    result = run(expect)
+def test_a_recovery_without_a_timeline_is_untested(expect: Data) -> None:
+    assert "nothing_happens: true" in reason_of(run(expect))
+    assert run(expect | ACCEPTED).passed
 
-    assert "nothing_happens: true" in result.unused[0].text
-    assert (result.state, strictly(result)) == ("PASS", "FAIL")
+
+@pytest.mark.parametrize("port", [4789, 7946])
+@pytest.mark.parametrize("node", ["w1", "w2"])
+def test_skipping_gossip_does_not_change_what_was_tested(node: str, port: int) -> None:
+    services = {"db": SERVICES["db"] | {"ports": ["80:80"]}}
+    timeline = [{"at": "10s", "partition": node, "port": port, "for": "20s"}]
+    scenario = swarmsim.Scenario(**SWARM | {"services": services}, timeline=timeline, expect=[RESTORED])
+
+    simulated, skipped = (swarmsim.run(scenario, gossip=gossip).state for gossip in (True, False))
+
+    assert simulated == skipped
+    assert node == "w2" or simulated == "PASS"
+
+
+# ---- faults that hit nothing ----
+LEADER = {"leader": "any"}
+NO_TRAFFIC = {"at": "10s", "partition": "w2", "port": "esp", "for": "5s"}
+
+
+def test_a_timeline_whose_only_fault_hit_nothing_is_untested() -> None:
+    result = run(LEADER, NO_TRAFFIC)
+
+    assert "hit nothing" in reason_of(result)
+    assert result.unused == ()
+    assert run(LEADER | ACCEPTED, NO_TRAFFIC).passed
+
+
+def test_a_fault_that_hit_nothing_is_a_warning_beside_one_that_hit() -> None:
+    result = run(LEADER, NO_TRAFFIC, KILL)
+
+    assert (result.state, [warning.kind for warning in result.unused]) == ("PASS", ["fault"])
+    assert replace(result, strict=True).passed
+
+
+@pytest.mark.parametrize(("image", "state"), [("web:2", "PASS"), ("wbe:2", "UNKNOWN")])
+def test_a_missing_image_is_a_fault_that_must_hit(image: str, state: str) -> None:
+    update = {"at": "10s", "update": "web", "image": "web:2", "deploy": {"update_config": {"order": "start-first"}}}
+    cluster = SWARM["cluster"] | {"images": {image: "missing"}}
+
+    result = run({"convergence": "waived"}, update, cluster=cluster, duration="1m")
+
+    assert (result.state, bool(result.untested)) == (state, state == "UNKNOWN")
+
+
+# ---- Python ----
+class FirstNode(Placement):
+    def choose(self, task: Any, nodes: Any) -> Any:
+        return nodes[0]
+
+
+def test_a_component_that_is_never_called_is_untested() -> None:
+    swarm = swarmsim.Cluster(components=[FirstNode])
+    swarm.run_for("10s")
+
+    assert [verdict.name for verdict in swarm.result().failures] == ["FirstNode"]
+    assert not swarm.result()
+    assert swarmsim.run(swarmsim.Scenario(**SWARM), components=[FirstNode]).passed
+
+
+@pytest.mark.parametrize(
+    ("state", "expect", "fault"),
+    [("PASS", RESTORED, KILL), ("UNKNOWN", RESTORED, MISS), ("FAIL", RESTORED | {"restored_within": "1s"}, KILL)],
+)
+def test_a_state_is_true_only_for_pass_and_equals_its_string(state: str, expect: Data, fault: Data) -> None:
+    result = run(expect, fault)
+
+    for value in (result.state, pickle.loads(pickle.dumps(result.state))):
+        assert (value, bool(value), json.dumps(value)) == (state, state == "PASS", f'"{state}"')
+    assert [verdict.state for verdict in result.failures] == [state] * (state != "PASS")
 
 
 def test_a_second_fault_does_not_turn_a_condition_that_was_never_false_into_a_pass() -> None:
@@ -98,12 +216,12 @@ def test_a_condition_with_its_own_at_fires_at_once() -> None:
     assert run({"leader": "any"}, entry).history.entries.began["drain"] == 1
 
 
-@pytest.mark.parametrize(("at", "state"), [({}, "FAIL"), ({"at": "0s"}, "PASS")])
-def test_a_condition_that_comes_before_the_first_container_needs_its_own_at_if_strict(at: Data, state: str) -> None:
+@pytest.mark.parametrize(("at", "state"), [({}, "UNKNOWN"), ({"at": "0s"}, "PASS")])
+def test_a_condition_that_comes_before_the_first_container_needs_its_own_at(at: Data, state: str) -> None:
     result = run({"leader": "any"}, {**at, "when": {"service": "web", "pending": "1.."}, "drain": "w2"})
 
-    assert (result.state, strictly(result)) == ("PASS", state)
-    assert ["add at: steady" in warning.text for warning in result.unused] == [True] * (state == "FAIL")
+    assert result.state == state
+    assert state == "PASS" or "add at: steady" in reason_of(result)
 
 
 PUBLISHED = {
@@ -132,10 +250,7 @@ def client(at: str, lasts: str) -> Data:
 def test_requests_that_miss_the_disturbance_were_not_a_test(timeline: list[Data], reason: str) -> None:
     result = run(NONE_LOST, *timeline, services=PUBLISHED)
 
-    (warning,) = result.unused
-    assert "`web lost 0` was not tested" in warning.text
-    assert reason in warning.text
-    assert (result.state, strictly(result)) == ("PASS", "FAIL")
+    assert reason in reason_of(result)
 
 
 @pytest.mark.parametrize(
@@ -148,11 +263,11 @@ def test_requests_that_miss_the_disturbance_were_not_a_test(timeline: list[Data]
     ],
     ids=["during the command", "during the rollout", "there is no entry", "no change is expected"],
 )
-def test_requests_that_meet_the_disturbance_get_no_warning(expect: Data, timeline: list[Data]) -> None:
+def test_requests_that_meet_the_disturbance_are_a_test(expect: Data, timeline: list[Data]) -> None:
     result = run(expect, *timeline, services=PUBLISHED)
 
     assert result.unused == ()
-    assert strictly(result) == "PASS"
+    assert result.passed
 
 
 def test_requests_from_a_service_that_dies_with_its_target_were_not_a_test() -> None:
@@ -167,8 +282,8 @@ def test_requests_from_a_service_that_dies_with_its_target_were_not_a_test() -> 
         duration="2m",
     )
 
-    (warning,) = result.unused
-    assert "the client stopped at 15.0 s, and missed the outage that began at 15.0 s" in warning.text
+    (verdict,) = result.untested
+    assert "the client stopped at 15.0 s, and missed the outage that began at 15.0 s" in verdict.seen
 
 
 SLOW_WEB = {"web": {"image": "web:1", "deploy": {"replicas": 2}, "x-sim": {"pull": "20s"}}}
@@ -176,30 +291,25 @@ FROM_STEADY = {"service": "web", "serving": "1..", "from": "steady"}
 
 
 @pytest.mark.parametrize("entry", [{"crash": "w1", "for": "1m"}, {"update": "web", "image": "web:2"}])
-def test_an_entry_before_the_steady_at_which_a_period_begins_is_caveat(entry: Data) -> None:
-    expect = FROM_STEADY | {"nothing_happens": True}
+def test_an_entry_before_the_steady_at_which_a_period_begins_tests_nothing(entry: Data) -> None:
+    result = run(FROM_STEADY, {"at": "10s", **entry}, services=SLOW_WEB)
 
-    result = run(expect, {"at": "10s", **entry}, services=SLOW_WEB)
-
-    (warning,) = result.unused
-    assert warning.kind == "when"
-    assert warning.text.endswith("leaves it out; write at: steady + 10s")
-    assert (result.state, strictly(result)) == ("PASS", "FAIL")
-    assert strictly(run(expect, {"at": "steady + 10s", **entry}, services=SLOW_WEB)) == "PASS"
+    assert reason_of(result).endswith("write at: steady + 10s")
+    assert run(FROM_STEADY, {"at": "steady + 10s", **entry}, services=SLOW_WEB).passed
+    assert run(FROM_STEADY | ACCEPTED, {"at": "10s", **entry}, services=SLOW_WEB).passed
 
 
 @pytest.mark.parametrize("entry", [{"at": "0s", "delay": "m1", "by": "5ms"}, {"at": "1s", "pause": "w2"}])
 def test_an_entry_that_only_sets_the_scene_may_come_before_steady(entry: Data) -> None:
-    assert not run(FROM_STEADY, entry, services=SLOW_WEB).unused
+    assert run(FROM_STEADY, entry, services=SLOW_WEB).passed
 
 
 def test_a_period_without_end_is_not_tested_if_the_run_ends_before_the_containers_do() -> None:
-    services = {"web": {"image": "web:1", "x-sim": {"run": "2m", "exit": 1}}}
+    services = {"web": {"image": "web:1", "x-sim": {"run": "3h", "exit": 1}}}
     expect = {"service": "web", "serving": 1, "from": "10s"}
 
     result = run(expect, services=services)
 
-    assert (result.state, strictly(result)) == ("PASS", "FAIL")
-    assert "set `until` or `duration`" in result.unused[-1].text
-    assert strictly(run(expect | {"until": "1m"}, services=services)) == "PASS"
-    assert run(expect, services=services, duration="5m").state == "FAIL"
+    assert "set `until` or `duration`" in result.untested[0].seen
+    assert not run(expect | {"until": "1m"}, services=services).untested
+    assert run(expect, services=services, duration="4h").state == "FAIL"

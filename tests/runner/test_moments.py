@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from itertools import pairwise
 from pathlib import Path
 from typing import Any
@@ -140,11 +139,11 @@ def test_a_period_that_ends_at_a_moment_before_the_first_fault_was_not_tested(pe
 
     early = run([CRASH, BACK], expect)
 
-    (warning,) = early.unused
-    assert "at: crash" in warning.reason
-    assert (early.state, replace(early, strict=True).state) == ("PASS", "FAIL")
-    assert not run([CRASH, BACK | {"at": "crash"}], expect).unused
-    assert not run([BACK], expect).unused
+    (verdict,) = early.failures
+    assert "at: crash" in verdict.seen
+    assert early.state == "UNKNOWN"
+    assert not run([CRASH, BACK | {"at": "crash"}], expect).untested
+    assert not run([BACK], expect).untested
 
 
 def state_of_order(first: Data, then: Data, *timeline: Data, since: str = "0s") -> str:

@@ -33,7 +33,8 @@ def keys(*timeline: Keys, web: Keys | None = None) -> Keys:
 
 def unused(*timeline: Keys, web: Keys | None = None, **options: Any) -> list[str]:
     result = swarmsim.run(swarmsim.Scenario(**keys(*timeline, web=web)), **options)
-    return [item.subject for item in result.unused]
+    idle = [verdict.name for verdict in result.untested if verdict.name != "timeline"]
+    return [*idle, *(item.subject for item in result.as_if_tested().unused)]
 
 
 def fault(**settings: Any) -> Keys:

@@ -56,11 +56,13 @@ IN_ZONE_A = placed(constraints=["node.labels.zone == a"])
         (lambda text: scenario(expect=pending(text)), "(insufficient resources on 2 nodes", "insufficient resorces"),
     ],
 )
-def test_a_name_that_matches_nothing_gets_a_warning(make: Any, right: str, wrong: str) -> None:
-    [warning] = [each for each in swarmsim.run(make(wrong), gossip=False).unused if each.kind != "scenario"]
+def test_a_name_that_matches_nothing_is_reported(make: Any, right: str, wrong: str) -> None:
+    result, correct = (swarmsim.run(make(name), gossip=False) for name in (wrong, right))
 
-    assert wrong in warning.text
-    assert swarmsim.run(make(right), gossip=False).unused == ()
+    warnings = [each.text for each in result.unused if each.kind != "scenario"]
+    [text] = [*warnings, *(verdict.seen for verdict in result.untested)]
+    assert wrong in text
+    assert (correct.unused, correct.untested) == ((), [])
 
 
 def test_a_label_that_resembles_none_that_is_read_gets_no_warning() -> None:
@@ -81,15 +83,15 @@ def test_x_sim_at_the_top_of_the_file_gets_a_warning() -> None:
     assert "move it into a service" in warning.text
 
 
-def test_a_missing_image_that_no_service_has_fails_a_strict_run() -> None:
-    assert swarmsim.run(scenario({"images": {"wbe:2": "missing"}}, timeline=UPDATE, strict=True)).state == "FAIL"
+def test_a_missing_image_that_no_service_has_is_unknown() -> None:
+    assert swarmsim.run(scenario({"images": {"wbe:2": "missing"}}, timeline=UPDATE)).state == "UNKNOWN"
 
 
-@pytest.mark.parametrize(("length", "state"), [({}, "FAIL"), ({"duration": "20s"}, "PASS")])
-def test_a_client_that_sent_no_request_fails_a_strict_run(length: Any, state: str) -> None:
+@pytest.mark.parametrize(("length", "kinds"), [({}, ["fault"]), ({"duration": "20s"}, [])])
+def test_a_client_that_sent_no_request_gets_a_warning(length: Any, kinds: list[str]) -> None:
     timeline = [{"at": "steady + 5s", "request": "web", "rate": "5/s"}]
 
-    assert swarmsim.run(scenario(timeline=timeline, strict=True, **length)).state == state
+    assert [warning.kind for warning in swarmsim.run(scenario(timeline=timeline, **length)).unused] == kinds
 
 
 @pytest.mark.parametrize(

@@ -65,7 +65,7 @@ COUNTS: list[tuple[Keys, int]] = [
 def test_only_the_right_count_passes(keys: Keys, count: int) -> None:
     counts = [count, f"{count + 1}..", *([f"..{count - 1}"] if count else [])]
 
-    verdicts = run(*(keys | {"count": each} for each in counts)).verdicts
+    verdicts = run(*(keys | {"count": each} for each in counts)).as_if_tested().verdicts
 
     assert [verdict.state for verdict in verdicts[: len(counts)]] == ["PASS", "FAIL", "FAIL"][: len(counts)]
 
@@ -161,7 +161,7 @@ def test_a_proposed_value_and_an_entry_with_its_repetitions_select_events() -> N
 def test_a_count_that_only_the_first_leader_meets_was_not_tested() -> None:
     at_start, elected = run({"event": "BecameLeader"}, {"event": "BecameLeader", "from": "steady"}, **RAFT).verdicts[:2]
 
-    assert (at_start.state, at_start.undisturbed, elected.state) == ("PASS", True, "FAIL")
+    assert (at_start.state, at_start.is_untested, elected.state) == ("UNKNOWN", True, "FAIL")
 
 
 def test_a_period_that_the_run_does_not_reach_is_unknown() -> None:

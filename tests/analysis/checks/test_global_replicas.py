@@ -48,7 +48,7 @@ def test_the_time_between_two_later_outages_neither_fails_nor_tests_an_earlier_e
 
     verdict = run([{"at": "10s", "pause": "w2"}, *later], {"restored_within": limit, "after": "pause"}).verdicts[0]
 
-    assert (verdict.state, verdict.undisturbed) == ("PASS", True)
+    assert (verdict.state, verdict.is_untested) == ("UNKNOWN", True)
 
 
 @pytest.mark.parametrize(("limit", "state"), [("1s", "FAIL"), ("30s", "PASS")])

@@ -93,7 +93,7 @@ def test_the_summary_says_when_the_route_was_missing_for_several_reasons() -> No
 
 
 def test_a_blocked_port_on_another_node_does_not_make_the_service_unreachable() -> None:
-    verdict = run(REACHABLE, {**BLOCKED_OVERLAY, "partition": "w2"}).verdicts[0]
+    verdict = run(REACHABLE, {**BLOCKED_OVERLAY, "partition": "w2"}).as_if_tested().verdicts[0]
 
     assert verdict.passed
     assert verdict.seen.startswith("no outage, but clients on w2 were left out")

@@ -26,12 +26,16 @@ def run(expect: Data, *timeline: Data, web: Data = WEB, **keys: Any) -> swarmsim
 
 
 def of_web(limit: str, *timeline: Data, period: Data | None = None, **keys: Any) -> Verdict:
-    return run({"service": "web", "restored_within": limit, **(period or {})}, *timeline, **keys).verdicts[0]
+    return (
+        run({"service": "web", "restored_within": limit, **(period or {})}, *timeline, **keys)
+        .as_if_tested()
+        .verdicts[0]
+    )
 
 
 def of_leader(limit: str, *timeline: Data, **keys: Any) -> Verdict:
     keys = {"cluster": THREE_MANAGERS, **keys}
-    return run({"leader": "any", "restored_within": limit}, *timeline, **keys).verdicts[0]
+    return run({"leader": "any", "restored_within": limit}, *timeline, **keys).as_if_tested().verdicts[0]
 
 
 def at(time: str, **entry: Any) -> Data:
@@ -119,9 +123,9 @@ def test_ordinary_start_is_not_an_outage_however_slow() -> None:
     assert (verdict.state, verdict.seen, verdict.undisturbed) == ("PASS", "no outage", True)
 
 
-def test_nothing_happens_silences_the_warning_about_a_run_without_outage() -> None:
-    assert not run({"restored_within": "10s", "nothing_happens": True}).unused
-    assert run({"restored_within": "10s"}).unused
+def test_nothing_happens_accepts_a_run_without_outage() -> None:
+    assert run({"restored_within": "10s", "nothing_happens": True}).passed
+    assert run({"restored_within": "10s"}).state == "UNKNOWN"
 
 
 @pytest.mark.parametrize(("start", "state"), [("1s", "PASS"), ("40s", "FAIL")])

@@ -162,8 +162,8 @@ def test_an_outage_that_the_end_of_the_fault_causes_gets_the_whole_limit(start: 
 def test_an_expectation_that_ignores_every_outage_says_so() -> None:
     result = run({"restored_within": "30s", "after": "steady"}, CRASH, strict=True)
 
-    assert not result.passed
-    assert "remove `after`" in result.unused[0].reason
+    assert result.state == "UNKNOWN"
+    assert "remove `after`" in result.failures[0].seen
 
 
 @pytest.mark.slow

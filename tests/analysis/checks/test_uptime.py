@@ -78,18 +78,23 @@ def test_a_service_that_never_ran_has_no_uptime(deploy: Data) -> None:
     assert result.verdicts[0].state == "UNKNOWN"
 
 
+@pytest.mark.parametrize("timeline", [[], [{"kill": "db", "mtbf": "3000d"}]], ids=["no fault", "none drawn"])
+def test_an_uptime_without_any_failure_is_untested(timeline: list[Data]) -> None:
+    result = run(*timeline, expect=[{"service": "db", "uptime": "99%"}])
+
+    assert (result.verdicts[0].is_untested, result.state) == (True, "UNKNOWN")
+
+
 @pytest.mark.parametrize(
     "timeline",
     [
-        [],
-        [{"kill": "db", "mtbf": "3000d"}],
         [{"at": "1h", "scale": "db", "replicas": 0}],
         [{"at": "20h", "create": "db"}],
         [{"at": "1m", "update": "db", "x-sim": {"run": "1m"}, "deploy": {"restart_policy": {"delay": "48h"}}}],
     ],
-    ids=["no fault", "none drawn", "turned off", "created late", "finished"],
+    ids=["turned off", "created late", "finished"],
 )
-def test_an_uptime_that_proves_nothing_fails_a_strict_run(timeline: list[Data]) -> None:
+def test_an_uptime_of_a_service_that_was_hardly_wanted_fails_a_strict_run(timeline: list[Data]) -> None:
     result = run(*timeline, expect=[{"service": "db", "uptime": "99%"}], strict=True)
 
     assert (result.verdicts[0].state, result.state) == ("PASS", "FAIL")

@@ -168,13 +168,13 @@ def test_an_entry_that_stops_a_dependency_is_related() -> None:
     assert "`scale`" in verdict.seen
 
 
-@pytest.mark.parametrize(("marked", "undisturbed"), [(False, True), (True, False)])
-def test_a_condition_that_was_never_false_is_reported_unless_it_is_marked(marked: bool, undisturbed: bool) -> None:
+@pytest.mark.parametrize(("marked", "state"), [(False, "UNKNOWN"), (True, "PASS")])
+def test_a_condition_that_was_never_false_is_untested_unless_it_is_marked(marked: bool, state: str) -> None:
     expect = {**running(3, "30s", "crash"), "nothing_happens": marked}
 
     verdict = first_verdict([{"at": "10s", "crash": "m3"}], expect)
 
-    assert (verdict.state, verdict.seen, verdict.undisturbed) == ("PASS", "held throughout, to the end", undisturbed)
+    assert (verdict.state, verdict.is_untested) == (state, not marked)
 
 
 def test_a_recovery_is_not_reported_as_undisturbed() -> None:
@@ -286,10 +286,10 @@ def test_entry_on_the_same_node_does_not_excuse_a_container_that_exits_on_its_ow
 
 
 @pytest.mark.parametrize("limit", ["10s", "20s", "40s"])
-def test_a_condition_that_only_a_later_entry_breaks_passes_with_every_limit(limit: str) -> None:
+def test_a_condition_that_only_a_later_entry_breaks_fails_with_no_limit(limit: str) -> None:
     timeline = [{"at": "10s", "drain": "m1"}, {"at": "28s", "kill": "web.1"}]
 
-    assert first_verdict(timeline, running(3, limit, "drain")).state == "PASS"
+    assert first_verdict(timeline, running(3, limit, "drain") | {"nothing_happens": True}).state == "PASS"
 
 
 def test_a_later_election_does_not_excuse_a_node_that_has_crashed() -> None:
@@ -412,7 +412,7 @@ def test_outage_after_the_deadline_also_makes_the_verdict_unknown(between: list[
 def test_an_outage_of_a_later_entry_leaves_the_expectation_untested() -> None:
     timeline = [{"at": "10s", "crash": "m3"}, {"at": "60s", "kill": "web.1"}]
 
-    assert first_verdict(timeline, running(3, "30s", "crash")).undisturbed
+    assert first_verdict(timeline, running(3, "30s", "crash")).is_untested
     assert first_verdict(timeline, running(3, "30s", "crash") | {"nothing_happens": True}).state == "PASS"
 
 

@@ -137,7 +137,10 @@ class LevelProperty(Property):
             answer = _judge_reached(window, q, end, e.nothing_happens)
         if answer.state is PASS:
             is_never_false = _held(q, e.after - 1, min(window.deadline, end) + 1)
-            return self._judge_never_false(answer, e, q, history) if is_never_false else answer
+            if is_never_false:
+                return self._judge_never_false(answer, e, q, history)
+            is_spared = e.must_last and not low and _held_until_later_entry(e, q, history)
+            return answer._replace(undisturbed=not e.nothing_happens) if is_spared else answer
         if e.must_last and not low and (entry := _held_until_later_entry(e, q, history)):
             held = self._judge_never_false(Answer(PASS, f"held throughout, until {entry}"), e, q, history)
             if held.state is PASS:
