@@ -10,8 +10,7 @@ except for an `Invariant` that asks about a service which the run never has.
 
 The absence of a warning is no proof. A network fault always counts as a hit if the scenario has requests or `needs`.
 `eavesdrop` and a `clock` offset always count, and an `x-sim` value in a file is not reported if it equals the default.
- `test`, `sweep` and pytest show
-only the warnings that apply to every seed, and `explore` only those about components.
+`test`, `sweep` and pytest show only the warnings that apply to every seed, and `explore` only those about components.
 """
 
 from __future__ import annotations

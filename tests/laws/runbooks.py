@@ -22,7 +22,7 @@ def seeds(count: int) -> range:
 
 
 def run(data: Data, **keys: Any) -> swarmsim.Result:
-    return swarmsim.run(swarmsim.Scenario(**data | keys), gossip=False)
+    return swarmsim.run(swarmsim.Scenario(**data | keys), gossip=False).as_if_tested()
 
 
 def scenario(rng: Random, repairs: bool = True) -> Data:

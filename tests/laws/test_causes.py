@@ -74,7 +74,7 @@ class Case:
                     steps = [action.at for action in entries.actions if action.verb in verbs_of(entry)]
                     began |= {entry["name"]: min(steps)} if steps else {}
             refused = {action.label for action in entries.actions if action.error}
-            states = {verdict.name: str(verdict.state) for verdict in result.verdicts}
+            states = {verdict.name: str(verdict.state) for verdict in result.as_if_tested().verdicts}
             self._runs[repr(data)] = Run(states, began, set(entries.not_fired), refused)
         return self._runs[repr(data)]
 

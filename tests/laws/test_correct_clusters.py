@@ -104,7 +104,7 @@ def test_a_correct_cluster_converges_and_ends_with_its_desired_replicas(seed: in
 
     result = runbooks.run(data)
 
-    replicas = result.verdicts[: len(data.get("expect", ()))]
+    replicas = result.as_if_tested().verdicts[: len(data.get("expect", ()))]
     [convergence] = [verdict for verdict in result.verdicts if verdict.name == "convergence"]
     assert is_excused(result) or all(verdict.passed for verdict in (*replicas, convergence)), data
 

@@ -109,7 +109,7 @@ def case(seed: int) -> Data:
 
 
 def run(data: Data, gossip: bool = True) -> swarmsim.Result:
-    return swarmsim.run(swarmsim.Scenario(**data), gossip=gossip)
+    return swarmsim.run(swarmsim.Scenario(**data), gossip=gossip).as_if_tested()
 
 
 def harm_verdict(result: swarmsim.Result) -> Verdict | None:

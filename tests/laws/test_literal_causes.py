@@ -64,7 +64,7 @@ def names_in(pattern: str, sentence: str) -> list[str]:
 
 
 def not_passed(result: swarmsim.Result) -> set[str]:
-    return {verdict.name for verdict in result.verdicts if not verdict.passed}
+    return {verdict.name for verdict in result.as_if_tested().failures}
 
 
 def untrue_claims(file: File, verdict: str, sentence: str, lines: list[int]) -> Iterator[str]:

@@ -128,7 +128,9 @@ def test_reachability_equals_the_answer_of_the_api(seed: int) -> None:
             swarm.process(ask(at, leader))
     swarm.run_for("1s")
 
-    judged = {moment: verdict.passed for moment, verdict in zip(moments, swarm.verdicts, strict=False)}
+    judged = {
+        moment: verdict.passed for moment, verdict in zip(moments, swarm.result().as_if_tested().verdicts, strict=False)
+    }
     assert answers
     assert answers == {moment: judged[moment] for moment in answers}
 

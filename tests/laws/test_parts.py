@@ -79,7 +79,7 @@ def scenario(case: Case) -> dict[str, Any]:
 
 
 def run(data: dict[str, Any], seed: int) -> swarmsim.Result:
-    return swarmsim.run(swarmsim.Scenario(**data), seed=seed, gossip=False)
+    return swarmsim.run(swarmsim.Scenario(**data), seed=seed, gossip=False).as_if_tested()
 
 
 def longest_outage(results: list[swarmsim.Result]) -> float:

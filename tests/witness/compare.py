@@ -84,6 +84,7 @@ def answers_about(spec: Keys, result: swarmsim.Result, seen: Observed) -> list[A
     has_requests = any("request" in entry for entry in spec["timeline"])
     has_assumed_a_route = any(result.trace.of(RouteAssumed))  # swarmsim then withholds a PASS
     results = []
+    result = result.as_if_tested()  # the witness does not ask whether an expectation was tested
     for expect, verdict in zip(spec["expect"], result.verdicts, strict=False):
         results += _broken_promises(expect, verdict, seen)
         if counting.rules_out_a_pass(expect, spec, seen):

@@ -283,7 +283,7 @@ def _why_not_up(start: Trial, first: Result) -> list[str]:
         return [f"the stack cannot be deployed, so no failure was tried: {deploy_error(first)}"]
     if any(problem.cause is Cause.ALREADY_BROKEN for problem in start.failing):
         return ["the swarm is already broken, so no failure was tried", *start.reasons]
-    others = [str(verdict) for verdict in first.verdicts if not verdict.passed]  # a job that does not end, for example
+    others = [str(verdict) for verdict in first.as_if_tested().failures]  # a job that does not end, for example
     return ["the stack does not come up by itself, so no failure was tried", *(start.reasons or others)]
 
 

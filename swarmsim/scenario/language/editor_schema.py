@@ -227,7 +227,7 @@ def _other_top_keys() -> JsonSchema:
         ),
         "strict": _key(
             {"type": "boolean"},
-            "Like the option `--strict`: a caveat, a SwarmKit limitation or an experiment that missed fails the run. "
+            "Like the option `--strict`: a caveat or a SwarmKit limitation fails the run. "
             "See docs/checks.md#strict-runs.",
             default=False,
         ),

@@ -106,7 +106,7 @@ class _Course:
         self.times = [(recorded.at, type(recorded.event)) for recorded in result.trace]
         self.outcome = (
             {(position(task.service), task.slot, position(task.node), task.now) for task in tasks},
-            [verdict.state for verdict in result.verdicts],
+            [verdict.state for verdict in result.as_if_tested().verdicts],
             [
                 (
                     rows_for(name_and_tag(spec.task.container)[0]),

@@ -87,7 +87,8 @@ class Runner(NamedTuple):
         for index, seed in enumerate(SEEDS):
             yield (rounds_left + 1) * len(SEEDS) - index
             results.append(run(scenario, seed, gossip=False))
-        return results
+        untested = set.intersection(*({verdict.name for verdict in result.untested} for result in results))
+        return [result.as_if_tested(untested) for result in results]
 
 
 def own_files(scenario: Scenario) -> list[str]:
@@ -128,7 +129,7 @@ def make_test(played: Result, question: str, reads: list[str]) -> Generator[int,
     elif has_contents(data):
         remarks.append("It runs its own copy of the stack, so it does not notice changes to a stack file.")
     if "strict" not in data:
-        strict_runs = (replace(result, strict=True) for result in results if result.passed)
+        strict_runs = (replace(result, strict=True).as_if_tested() for result in results if result.passed)
         objection = next((result.verdicts[-1].seen for result in strict_runs if not result.passed), "")
         data["strict"] = not objection
         remarks += [f"It is not strict, because that would fail: {objection}."] if objection else []
@@ -364,7 +365,7 @@ def _of_service(name: str, results: Sequence[Result], has_refusals: bool) -> Ite
     updates = {service.update.now for service in services}
     if all(d.recovered for d in downtimes) and can_be_judged and not ends_alone and updates.isdisjoint(_UNFINISHED):
         if longest := max(downtime.longest for downtime in downtimes):
-            is_sometimes_spared = not all(downtime.outages for downtime in downtimes)  # that fails a strict run
+            is_sometimes_spared = not all(downtime.outages for downtime in downtimes)  # such a seed is untested
             yield {"restored_within": _limit(longest), **({"nothing_happens": True} if is_sometimes_spared else {})}
     if not ends_alone:
         yield {"running": _counts([service.running.now for service in services])}

@@ -179,7 +179,7 @@ class ProgramPoints:
         """Return the undisturbed run of this duration, and the expectations that do not hold for so long."""
         if scenario.duration not in self._longer_runs:
             result = _allowing_for_cycles(self._run(scenario.but(command={"crash_point": None}), seed)[1].result)
-            outdated = {verdict.name for verdict in result.verdicts if not verdict.passed}
+            outdated = {verdict.name for verdict in result.as_if_tested().failures}
             self._longer_runs[scenario.duration] = Undisturbed.of(result), outdated
         return self._longer_runs[scenario.duration]
 

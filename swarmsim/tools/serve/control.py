@@ -156,7 +156,7 @@ class Control:
     async def settle(self) -> Result:
         """Let time pass until every check is decided, and return the result."""
         step, waited = 5_000_000, 0
-        while (result := await self.result()).state == "UNKNOWN" and waited < SETTLE_TIMEOUT:
+        while (result := await self.result()).as_if_tested().state == "UNKNOWN" and waited < SETTLE_TIMEOUT:
             await (self.server.step_with_programs or self.pacer.step)(step, lambda: bool(self.simulation.stopped))
             step, waited = step * 2, waited + step
         return result
