@@ -27,7 +27,6 @@ from .mutants import MUTANTS, Mutant
 EVENT_FACTOR, MIN_EVENTS = 2, 30_000
 #: The event count is checked at least once per simulated hour.
 MAX_POLL_INTERVAL = 3_600_000_000
-_ANY_COUNT = (0, None)  # `0..` only accepts harm, and is not meant to fail
 
 
 def mutate(original: Result) -> tuple[dict[str, str], list[Unused]]:
@@ -36,15 +35,21 @@ def mutate(original: Result) -> tuple[dict[str, str], list[Unused]]:
     An expectation that the run did not test counts as unbroken, and is left to the other seeds.
     """
     untested = {verdict.name for verdict in original.untested}
-    judged = [e for e in original.scenario.expect if not (e.waived or e.nothing_happens or e.value == _ANY_COUNT)]
+    judged = [e for e in original.scenario.expect if not (e.waived or e.nothing_happens)]
     remaining = [e for e in judged if e.text not in untested]
     fails_with: dict[str, str] = {}
     for name, mutant in MUTANTS.items():
         failed = _failed_checks(mutant, original) if remaining else set()
         fails_with |= {e.text: name for e in remaining if e.text in failed}
         remaining = [e for e in remaining if e.text not in failed]
-    unbroken = (e for e in judged if e.text not in fails_with)
+    unbroken = (e for e in judged if e.text not in fails_with and not _accepts_harm(e, original))
     return fails_with, [Unused(EXPECTATION, e.text, "no broken swarm made it fail", e.line) for e in unbroken]
+
+
+def _accepts_harm(e: Expectation, original: Result) -> bool:
+    """Return whether the run passes only with this expectation, such as `running: 0..`, which need never fail."""
+    others = [other for other in original.scenario.expect if other is not e]
+    return not replace(original, scenario=original.scenario.copy_with(expect=others)).as_if_tested().passed
 
 
 def _failed_checks(mutant: Mutant, original: Result) -> set[str]:

@@ -159,7 +159,7 @@ class _SweepWorker:
             readings = [_read_measure(name, measure, result, services) for name, measure in self.measures.items()]
         except SwarmsimError as error:
             raise SwarmsimError(f"{error}\nagain: {job.again(seed)}") from None
-        untested = {verdict.name: verdict_line(verdict) for verdict in result.untested} if self.measures else {}
+        untested = {v.name: v.explanation.headline for v in result.untested if v.explanation} if self.measures else {}
         result = result.as_if_tested()
         return SweepRun(
             RunSpec(scenario.file, keys={}),  # a class that is sent back would overwrite the caller's own

@@ -35,7 +35,7 @@ def test_the_last_line_counts_the_files_that_passed_with_a_caveat(command: Comma
 
     ran = command("test agent.yaml pinned.yaml --quiet --jobs 1")
 
-    assert ran.out.splitlines()[-1].startswith("PASS: 2 passed (1 with missing replicas, 1 with a caveat, ")
+    assert ran.out.splitlines()[-1].startswith("PASS: 2 passed (1 with a caveat)")
 
 
 def test_a_new_scenario_is_strict_and_passes(command: Command) -> None:

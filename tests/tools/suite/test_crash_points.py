@@ -123,7 +123,7 @@ def test_an_expectation_on_the_end_must_hold_and_one_with_a_time_is_not_judged()
     services["once"]["deploy"]["placement"] = {"constraints": ["node.hostname == m1"]}
     timed = [{"service": "green", "running": 1, "within": "5s", "after": "scale"}, {"leader_changes": 0}]
 
-    passing = try_switch(services=services, expect=[*timed, {"leader": "m1"}])
+    passing = try_switch(services=services, expect=[*timed, {"leader": "m1"}, {"service": "once", "running": "0.."}])
     failing = try_switch(services=services, expect=[{"service": "once", "running": 1}])
 
     assert passing
@@ -324,7 +324,8 @@ LATE_FAILURE = {
 
 @pytest.mark.parametrize("components", [(), (Follows,)], ids=["SwarmKit", "a component that follows the update"])
 def test_a_forgotten_failure_of_an_update_fails_only_a_strict_run(components: tuple[type, ...]) -> None:
-    report = try_switch(*components, **LATE_FAILURE, max_points=8)
+    stays_idle = [{"leader": "any", "nothing_happens": True}] if components else []
+    report = try_switch(*components, **LATE_FAILURE, expect=stays_idle, max_points=8)
 
     assert {group.state for group in report.groups} == {"PASS"}
     assert report.state == ("UNKNOWN" if components else "PASS")  # undisturbed, that component writes nothing

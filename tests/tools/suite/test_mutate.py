@@ -41,24 +41,17 @@ def test_a_recovery_fails_without_restarts(tmp_path: Path) -> None:
     }
 
 
-@pytest.mark.parametrize(
-    ("scenario", "reason"),
-    [
-        (keys("w3", RESTORED), "its condition held throughout"),
-        (keys("w1", {"service": "web", "running": "0.."}), "no broken swarm made it fail"),
-    ],
-)
 def test_an_expectation_that_cannot_fail_fails_the_file_only_with_mutate(
-    scenario: dict[str, Any], reason: str, tmp_path: Path, capfd: pytest.CaptureFixture[str]
+    tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:
-    file = write(tmp_path / "a.yaml", scenario)
+    file = write(tmp_path / "a.yaml", keys("w1", {"service": "web", "running": "0.."}))
     assert main(["test", file, "-j", "1"]) == 0
-    assert ("warning" in capfd.readouterr().out) == ("throughout" in reason)
+    assert "warning" not in capfd.readouterr().out
 
     assert main(["test", file, "--mutate", "-j", "1"]) == 1
 
     out = capfd.readouterr().out
-    assert out.count(f"was not tested: {reason}") == 1
+    assert out.count("was not tested: no broken swarm made it fail") == 1
     again = next(line for line in out.splitlines() if "again:" in line)
     assert main(shlex.split(again)[2:]) == 1
 
@@ -71,10 +64,15 @@ def test_an_expectation_marked_nothing_happens_is_left_out(tmp_path: Path) -> No
 
 def test_an_expectation_that_can_fail_with_one_seed_is_not_reported(tmp_path: Path) -> None:
     scenario = keys("one of workers", RESTORED)
-    undisturbed = [swarmsim.run(swarmsim.Scenario(**scenario), seed).verdicts[0].undisturbed for seed in range(1, 7)]
-    assert set(undisturbed) == {True, False}
+    assert {swarmsim.run(swarmsim.Scenario(**scenario), seed).state for seed in range(1, 7)} == {"PASS", "UNKNOWN"}
 
     assert main(["test", write(tmp_path / "a.yaml", scenario), "--mutate", "--seeds", "1..6", "-j", "1"]) == 0
+
+
+def test_a_seed_that_missed_does_not_excuse_an_expectation_that_cannot_fail(tmp_path: Path) -> None:
+    scenario = keys("one of workers", {"service": "web", "running": "0..9", "within": "30s", "after": "crash"})
+
+    assert main(["test", write(tmp_path / "a.yaml", scenario), "--mutate", "--seeds", "1..4", "-j", "1"]) == 1
 
 
 def test_a_mutant_does_not_change_the_original_scenario() -> None:

@@ -186,6 +186,7 @@ def test_a_missing_refusal_fails_with_all_checks(checks: str, state: str) -> Non
 def test_a_broken_invariant_fails_with_all_checks(checks: str, state: str) -> None:
     web = {"image": "web:1", "deploy": {"restart_policy": {"max_attempts": 1}}, "x-sim": {"run": "1s", "exit": 1}}
     keys = WEB | {"services": {"web": web}, "without": ["max-attempts"], "duration": "40s"}
+    keys["expect"] = [{"service": "web", "running": "0.."}]
 
     assert swarmsim.run(swarmsim.Scenario(**keys, checks=checks)).state == state
 
@@ -204,7 +205,7 @@ def test_a_broken_invariant_fails_with_all_checks(checks: str, state: str) -> No
 def test_a_file_is_skipped_if_the_component_changes_what_it_pins(
     command: Command, pin: str, component: str, is_skipped: bool
 ) -> None:
-    write("a.yaml", pins=[pin])
+    write("a.yaml", pins=[pin], timeline=[{"at": "9s", "kill": "web.1"}])
     state = "UNKNOWN" if is_skipped else "PASS"
 
     for line in ("run a.yaml --quiet", "test a.yaml"):
@@ -295,7 +296,7 @@ def test_of_many_files_only_those_with_a_warning_are_listed(
     Path("many").mkdir()
     for number in range(1, count):
         write(f"many/{number}.yaml")
-    write("many/idle.yaml", expect=[{"service": "web", "restored_within": "9s"}])
+    write("many/idle.yaml", services={"web": {"image": "web:1", "x-sim": {"exit": 1}}})
 
     lines = command(f"test many {option} --json r.json").out.splitlines()
 
@@ -406,9 +407,8 @@ def test_a_component_is_untested_only_if_it_acted_in_no_file(command: Command, a
     )
     ran = command("test a.yaml b.yaml --with-component choices:SlowRestart")
 
-    assert (
-        ran.out.count("warning:") == by_pytest.stdout.count("warning:") == (0 if acts else 2)
-    )  # the class, its method
+    assert ran.code == by_pytest.returncode == int(not acts)
+    assert ran.out.count("warning:") == by_pytest.stdout.count("warning:") == int(not acts)  # about its method
 
 
 CORRECT = [

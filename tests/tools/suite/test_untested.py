@@ -110,7 +110,8 @@ def test_further_runs_do_not_change_what_was_tested(option: str, file: str, word
 
 
 def test_mutate_does_not_ask_that_an_acceptance_of_harm_can_fail(command: Command) -> None:
-    Path("f.yaml").write_text(CRASH % "w1" + "  - {service: web, starts_without_data: 0..}\n")
+    acceptance = "  - {service: web, starts_without_data: 0..}\n"
+    Path("f.yaml").write_text(CRASH.replace("web:1", "postgres:16") % "w1" + acceptance)
 
     assert command("test f.yaml -j1 --mutate").code == 0
 
