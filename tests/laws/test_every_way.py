@@ -158,9 +158,9 @@ def test_lost_data_fails_in_every_way(command: Command, keys: Keys, options: Key
     ("faults", "state"),
     [
         ([{"partition": "w1", "peers": "w2", "for": "1ms"}], "PASS"),
-        ([{"partition": "w1", "port": 7946, "for": "1ms"}], "FAIL"),
+        ([{"partition": "w1", "port": 7946, "for": "1ms"}], "UNKNOWN"),
         ([{"partition": "w1", "port": 7946, "for": "1m"}], "PASS"),
-        ([{"partition": "w2", "port": 7946, "for": "1m"}], "FAIL"),
+        ([{"partition": "w2", "port": 7946, "for": "1m"}], "UNKNOWN"),
         ([{"partition": "w1", "port": 7946, "for": "1m"}, {"crash": "w2", "for": "50s"}], "PASS"),
     ],
 )

@@ -209,6 +209,7 @@ def test_a_shorthand_means_its_expansion(seed: int, tmp_path: Path) -> None:
         assert [r for r in short.trace if r.at < min(stops)] == [r for r in long.trace if r.at < min(stops)]
         return
     assert short.digest == long.digest
+    short, long = short.as_if_tested(), long.as_if_tested()  # one step is enough to test an expectation about all
     assert states(short, case.short) == states(long, case.long)
     assert (short.passed, short.outcome) == (long.passed, long.outcome)
 

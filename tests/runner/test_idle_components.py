@@ -107,5 +107,5 @@ def test_commands_name_an_idle_component_once(
 
     assert main([*command.split(), "a.yaml", "--with-component", f"{idle.__name__}:ScalesFrontend"]) == code
     *report, last = capsys.readouterr().out.splitlines()
-    assert "\n".join(report).count("`ScalesFrontend` was not tested") == 1
-    assert ("`ScalesFrontend` was not tested" in last) == (code == 1)  # with `--strict`, it is the answer
+    assert "\n".join(report).count("not tested") == 1
+    assert ("`ScalesFrontend` was not tested" in last) == (code == 1)

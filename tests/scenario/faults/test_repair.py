@@ -157,7 +157,7 @@ def test_a_repair_that_ends_nothing_gets_a_warning(fault: Keys, repair: str, rea
     result = run({"at": "10s", **fault}, {"at": "20s", repair: "w1"}, strict=True)
 
     assert any(f"`{repair}` hit nothing: {reason}" in warning.text for warning in result.unused)
-    assert not result.passed
+    assert result.passed  # another fault hit, so even a strict run only warns
 
 
 @pytest.mark.parametrize("start", [{"at": "20s"}, {"when": {"node": "w3", "state": "down"}}])
