@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -11,6 +12,7 @@ from xml.etree import ElementTree
 import pytest
 
 import swarmsim
+from swarmsim.scenario.files import shipped
 from swarmsim.tools.explore.shrink import shrink
 from tests.support.command import Command
 
@@ -160,3 +162,13 @@ def test_pytest_fails_only_if_no_file_called_the_component(other: str, code: int
     exit_code, outcomes, out = run_pytest("quiet.yaml", other, "--swarmsim-component=eager:Eager")
 
     assert (exit_code, outcomes, out.count("`Eager`")) == (code, ["passed", "passed"], code)
+
+
+def test_a_file_of_the_regression_suite_need_not_call_the_component(command: Command) -> None:
+    files = sorted(shipped.SUITE.glob("api/*.yaml"))
+    first, second = (shlex.quote(str(file)) for file in files[:2])
+
+    assert swarmsim.run(files[0], components=["eager:Eager"]).passed
+    assert command(f"test {first} -j1 {USING}").code == 0
+    assert command(f"test {first} kill.yaml -j1 {USING}").code == 0
+    assert command(f"test {first} {second} -j1 {USING}").code == 1
