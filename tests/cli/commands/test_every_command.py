@@ -113,7 +113,9 @@ def test_an_output_never_replaces_the_script(command: Command, name: str, flag: 
 
 @pytest.mark.parametrize(("name", "flag"), OUTPUTS)
 def test_an_output_is_checked_before_the_run(command: Command, name: str, flag: str) -> None:
-    code, out, err = command(f"{line(name)} {flag} vars/report.svg")
+    update = "--update-baseline" if flag == "--baseline" else ""  # otherwise, it is no output
+
+    code, out, err = command(f"{line(name)} {flag} vars/report.svg {update}")
 
     assert code == 2, err
     assert out == "", err
