@@ -127,8 +127,8 @@ class Result:
         warnings += [Unused(MEMORY, text, "") for text in overcommitted(self.scenario, self.trace)]
         warnings += [*unused_settings(self.scenario, self.cluster), *self._without_effect]
         warnings += unread(self.scenario.unread_files)
-        is_told = any(verdict.name == "timeline" for verdict in self.untested)  # that its faults hit nothing
-        hidden = (*UNTESTED, FAULT) if is_told else UNTESTED
+        has_no_hit = any(verdict.name == "timeline" for verdict in self.untested)  # that its faults hit nothing
+        hidden = (*UNTESTED, FAULT) if has_no_hit else UNTESTED
         return tuple({warning.subject: warning for warning in warnings if warning.kind not in hidden}.values())
 
     @cached_property

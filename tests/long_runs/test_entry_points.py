@@ -51,7 +51,7 @@ def output(command: Command, line: str) -> tuple[str, Data]:
     ],
 )
 def test_a_limit_without_a_subject_covers_every_entry_point(services: Data, nodes: str, state: str) -> None:
-    verdict = run(services, crash(nodes), workers=3, expect=ALL).verdicts[0]
+    verdict = run(services, crash(nodes), workers=3, expect=ALL).as_if_tested().verdicts[0]
 
     assert verdict.state == state
     assert ("`needs: []`" in verdict.seen) == (state == "UNKNOWN")
@@ -130,11 +130,11 @@ def test_a_service_has_a_caveat_only_if_its_clients_miss_the_limit(services: Dat
         pytest.param(ETCD | {"deploy": ONE_PER_WORKER, "volumes": []}, 1, id="a member without a volume"),
     ],
 )
-def test_a_start_without_data_that_matters_is_a_caveat(db: Data, count: int) -> None:
+def test_a_start_without_data_that_matters_fails_unless_the_cluster_has_a_copy(db: Data, count: int) -> None:
     result = run({"db": db}, MOVE, workers=4, expect=[{"service": "db", "uptime": "50%"}], strict=True)
 
     assert len(result.history.application.starts_without_data.get("db", ())) == count
-    assert (result.verdicts[0].state, result.passed) == ("PASS", not count)
+    assert (result.verdicts[0].state, result.passed) == ("PASS", not count or db["image"] == ETCD["image"])
 
 
 def test_every_command_counts_the_starts_whose_data_does_not_matter(command: Command) -> None:
@@ -159,7 +159,8 @@ def test_a_cluster_loses_its_data_if_most_members_move_at_once() -> None:
 
 def test_every_command_gives_the_same_uptime_and_the_starts_without_data(command: Command) -> None:
     services = {"web": SITE["web"] | on("m1"), "db": MOVING}
-    Path("s.yaml").write_text(json.dumps(keys_of(services, {"crash": "workers", "mtbf": "6h", "for": "5m"})))
+    keys = keys_of(services, {"crash": "workers", "mtbf": "6h", "for": "5m"})
+    Path("s.yaml").write_text(json.dumps(keys | {"expect": [{"service": "db", "starts_without_data": "0.."}]}))
     result = swarmsim.run("s.yaml")
     expected = pytest.approx(result.entry_point_uptime["port 80"]), result.starts_without_data["db"]
 
@@ -174,7 +175,7 @@ def test_every_command_gives_the_same_uptime_and_the_starts_without_data(command
         assert all(sentence in text for sentence in entry["assumptions"] for text in texts)
     for text in (*texts, re.sub("</?span[^>]*>", "", Path("t.html").read_text())):
         assert "port 80" in text
-        assert f"db started without its data {expected[1]} times" in text
+        assert f"db started without its data {expected[1]} times" in text or text is texts[1]  # `test` has one line
 
 
 def test_sweep_shows_the_caveat_of_a_verdict(command: Command) -> None:

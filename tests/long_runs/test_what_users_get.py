@@ -63,7 +63,7 @@ def test_an_entry_point_that_was_closed_before_the_period_fails() -> None:
         pytest.param({"ports": ["80"]}, {"web": {}}, "FAIL", id="a number that Docker chose"),
         pytest.param(PORT, {"web": {"ports": ["81:80"]}}, "FAIL", id="another number"),
         pytest.param(PORT, {"web": {"ports": ["80:8000", "443:443"]}}, "PASS", id="one more"),
-        pytest.param(PORT, {"web": HOST_PORT}, "PASS", id="another mode"),
+        pytest.param(PORT, {"web": HOST_PORT}, "UNKNOWN", id="another mode, on another node"),
         pytest.param(HOST_PORT, {"web": {}, "next": HOST_PORT}, "PASS", id="taken over"),
         pytest.param(HOST_PORT, {"web": {"ports": [HOST_PORT["ports"][0] | {"published": 81}]}}, "FAIL", id="host 81"),
         pytest.param(routed("a"), {"web": {}}, "FAIL", id="no label"),
@@ -81,7 +81,7 @@ def test_an_address_is_down_while_no_service_has_it(before: Data, after: Data, s
     out = command("run old.yml --deploy new.yml@12h --set duration=1d --set 'expect=[{uptime: 99%}]' --figure ''").out
 
     assert out.splitlines()[-1].startswith(state)
-    assert state == "PASS" or "turned off after `deploy`" in " ".join(out.split())
+    assert state != "FAIL" or "turned off after `deploy`" in " ".join(out.split())
 
 
 @pytest.mark.parametrize(

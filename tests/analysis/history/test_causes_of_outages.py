@@ -103,7 +103,7 @@ def test_a_late_partition_is_charged_only_with_its_own_time() -> None:
 def test_a_container_that_exits_with_0_is_missing_unless_it_has_finished(keys: Data, state: str) -> None:
     result = run({"x-sim": {"run": "6s"}, **keys}, [], duration="4m", expect=[{"restored_within": "15s"}])
 
-    assert result.verdicts[0].state == state
+    assert result.as_if_tested().verdicts[0].state == state
     assert bool(result.history.downtime["web"].down) == (state == "FAIL")
 
 

@@ -73,7 +73,7 @@ def test_three_such_servers_are_down_when_their_pauses_overlap() -> None:
 )
 def test_exit_code_0_is_an_outage_unless_the_work_is_done(deploy: dict[str, Any], ports: list[Any], state: str) -> None:
     services = {"solo": {**SOLO, "deploy": deploy, "ports": ports}}
-    expect = [{"service": "solo", "restored_within": "3s"}]
+    expect = [{"service": "solo", "restored_within": "3s", "nothing_happens": True}]
     result = swarmsim.run(Scenario(duration="40s", cluster={"managers": 1}, services=services, expect=expect))
 
     assert (result.state, bool(result.history.downtime["solo"].down)) == (state, state == "FAIL")

@@ -112,7 +112,7 @@ def test_a_pause_that_the_failure_action_asks_for_is_not_blamed(components: list
 
     result = swarmsim.run(scenario(components, update, cluster={"managers": 2}, duration="4m"))
 
-    assert (result.state, result.judgement.name) == ("PASS", "update-paused")
+    assert (result.as_if_tested().state, result.judgement.name) == ("PASS", "update-paused")
 
 
 def test_a_limitation_without_a_decision_in_its_causal_chain_is_not_blamed() -> None:

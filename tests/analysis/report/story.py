@@ -38,6 +38,7 @@ class FakeScenario:
     managers: list[str]
     workers: list[str]
     name: str = "story"
+    duration: int | None = None
     file: str = "scenarios/story.yaml"
     question: str = "what is printed?"
     services: dict[str, ServiceSpec] = field(default_factory=dict)

@@ -168,7 +168,8 @@ def test_task_that_is_stopped_while_it_waits_ends_after_the_join() -> None:
 
 @pytest.mark.parametrize("fault", [CRASH, block("w3", 7946), block("w2", "7946/tcp")])
 def test_run_is_the_same_with_and_without_gossip(fault: Entry) -> None:
-    skipped, simulated = (run(fault, start("14s"), gossip=gossip) for gossip in (False, True))
+    simulated = run(fault, start("14s"), gossip=True)
+    skipped = simulated.run_variant(simulated.scenario, simulated.seed)
 
     assert not skipped.cluster.spec.gossip
     assert waits(skipped) == [10]
