@@ -72,7 +72,8 @@ def find_missed(
             is_tested = not needs_more and _is_tested(e, _in_period(e, entries), scenario, history)
         elif early or (missed and e.subject == "service"):
             reason = f"`{early[0].subject}` began too early: {early[0].reason}" if early else missed
-            had_outage = any(history.unreachable[name].outages for name in e.names if name in history.unreachable)
+            downtimes = history.unreachable if e.property == REACHABLE_WITHIN else history.downtime
+            had_outage = any(downtimes[name].outages for name in e.names if name in downtimes)
             is_tested = had_outage or _is_tested(e, entries, scenario, history)
         else:
             is_tested = True
