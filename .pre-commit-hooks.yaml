@@ -4,7 +4,7 @@
   description: Predict what deploying a Docker stack will do, and fail if that is harmful.
   language: python
   entry: swarmsim plan
-  args: [stack.yml, --from-git, HEAD]
+  args: [stack.yml, --from-git, HEAD]  # override these, and add your nodes
   # The changed files do not say which stack to plan: one may be an override, or a config file with any name.
   pass_filenames: false
   always_run: true

@@ -1,4 +1,4 @@
-"""Sums up the findings that hold only on a less likely shape of the swarm (`scenario/workload/shapes.py`).
+"""Sums up what holds only on some shapes of the swarm (`scenario/workload/shapes.py`).
 
 `others` describes the nodes of each such shape, as in `Finding.tried_on`. No heading claims more than those nodes.
 """
@@ -7,8 +7,24 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.workload.shapes import describe_nodes, one_node_options
 from swarmsim.text import join_and
 from .finding import Finding, counts
+
+#: The remark in the last line for the verdict UNKNOWN.
+DEPENDS_ON_NODES = "the verdict depends on your nodes"
+
+
+def why_unknown(failing: Sequence[Scenario], passing: Sequence[Scenario]) -> list[str]:
+    """Return sentences if the stack has an error on only one of the shapes that count."""
+    if not failing or not passing:
+        return []
+    bad, good = (describe_nodes(own[0], "with") for own in (failing, passing))
+    one, several = sorted([*failing, *passing], key=lambda scenario: len(scenario.hosts))
+    small = f"--managers {one_node_options(one)['managers']} --workers 0"
+    large = f"--managers {len(several.managers)} --workers {len(several.workers)}"
+    return [f"There is an error on {bad}, but none on {good}.", f"Give your nodes, such as {small} or {large}."]
 
 
 def sections(others: Sequence[str], folded: Sequence[Finding]) -> dict[str, list[Finding]]:

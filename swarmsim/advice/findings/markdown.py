@@ -26,7 +26,7 @@ def lines(findings: Sequence[Finding], room: int = MAX_CHARACTERS) -> list[str]:
         size += sum(len(line) + 1 for line in section)
         if size > room:
             omitted.append(finding)
-        elif finding.level == "error" or is_in_full:
+        elif finding.level == "error" or finding.stays_down or is_in_full:
             shown += section
         else:
             folded += section

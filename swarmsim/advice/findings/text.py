@@ -10,7 +10,7 @@ from .finding import Finding, counts
 from .folding import folded_line, sections
 
 #: Without `--all`, further errors get one line each, and further warnings are only counted, unless they are new or
-#: worse than in a baseline.
+#: worse than in a baseline. A finding in which a service stays down gets at least one line.
 MAX_ERRORS, MAX_WARNINGS = 5, 3
 MAX_WARNING_LINES = 3
 
@@ -37,14 +37,14 @@ def lines(findings: Sequence[Finding], everything: bool = False, brief: bool = F
         is_shortened = brief and is_in_full and finding.level != "error" and bool(blocks)
         if everything or (is_in_full and not is_shortened):
             blocks.append(block(finding))
-        elif finding.level == "error" or is_shortened:
+        elif finding.level == "error" or finding.stays_down or is_shortened:
             if not headlines:
                 blocks.append(headlines)  # the later ones are added to this block
             location = "".join(f" ({excerpt.location})" for excerpt in finding.excerpts[:1])
             headlines += paragraph(_headline(finding) + location)
         else:
             omitted.append(finding)
-    additions = ["the details and fixes of these" if brief else "the details of every error"] if headlines else []
+    additions = ["the details and fixes of these"] if headlines else []
     if omitted:
         additions.append(f"{counts(omitted)}: {join_and([finding.code for finding in omitted], 8)}")
     if additions:

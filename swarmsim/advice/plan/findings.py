@@ -18,7 +18,7 @@ from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
 from swarmsim.scenario.workload.flaws import blocks_its_updates
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
-from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, describe_nodes
+from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, ShapeGuess, describe_nodes
 from swarmsim.text import Predicate, capitalize_first, format_length, join_and, shell_quote
 from .already_broken import as_dropped_task, as_repeated_failure, present_findings
 from .changes import Action
@@ -47,10 +47,10 @@ def all_findings(plan: Plan) -> list[Finding]:
     return worst_first(sorted(unsorted, key=lambda finding: order.index(finding.code)))
 
 
-def on_all_shapes(plans: Sequence[Plan], by_shape: Sequence[list[Finding]]) -> list[Finding]:
+def on_all_shapes(plans: Sequence[Plan], by_shape: Sequence[list[Finding]], guess: ShapeGuess) -> list[Finding]:
     """Merge the findings on the likely shape, which is the first, with those that are new or worse on a later one.
 
-    The latter are folded, except that `--max-downtime` always holds on several nodes.
+    The latter are folded, except for an error on a shape that counts, which replaces the milder finding.
     """
     shapes = [Shape.of(plan.scenario) for plan in plans]
     nodes = [describe_nodes(plan.scenario, "with") for plan in plans]
@@ -61,13 +61,16 @@ def on_all_shapes(plans: Sequence[Plan], by_shape: Sequence[list[Finding]]) -> l
             levels = [known.get(each.identity) for known in worst]
             if any(level and LEVELS.index(level) <= LEVELS.index(each.level) for level in levels[:index]):
                 continue
+            fails = [level == "error" and guess.counts(shape) for shape, level in zip(shapes, levels, strict=True)]
+            if any(fails) and not fails[index]:
+                continue
             levels[index] = each.level
             affected = [shape for shape, level in zip(shapes, levels, strict=True) if level]
             holds_on = [shape for shape in MAIN_SHAPES if shape in affected and Shape.ONE_NODE in shapes]
             if index > 0:  # it is milder on the earlier shapes
                 holds_on = [shape for shape in holds_on if shape is shapes[index]]
-            breaks_limit = each.code == "downtime" and each.level == "error" and shapes[index] is Shape.SEVERAL
-            tried_on, is_folded = tuple(zip(nodes, levels, strict=True)), index > 0 and not breaks_limit
+            tried_on = tuple(zip(nodes, levels, strict=True))
+            is_folded = index > 0 and not (each.level == "error" and fails[index])
             merged.append(replace(each, shapes=tuple(holds_on), tried_on=tried_on, is_folded=is_folded))
     return worst_first(merged)
 

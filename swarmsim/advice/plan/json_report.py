@@ -5,7 +5,7 @@ unreachable only while it is down.
 
 - `file`, `stack`, `from`, `nodes`, `seeds`, `again`: the input, and the command that repeats the plan.
 - `now`: for a real swarm, the sentence on its state before the deploy.
-- `state`, `duration`: `PASS` or `FAIL`, and the time until every update has completed.
+- `state`, `duration`: `PASS`, `FAIL` or `UNKNOWN`, and the time until every update has completed.
 - `services`: by name, each with its `action`, `requested` (the action if nothing were refused), `down`, `degraded`,
   `longest_unreachable`, `total_unreachable`, `hangs`, `why` and `changes`. A change has a `key`, `file`, `line`, `old`,
   `new`, `restarts` and `manual`. `down` and `degraded` are those of the worst seed, and `by_seed` has them for each.
@@ -63,7 +63,7 @@ def as_json(report: Report) -> dict[str, Any]:
         "from": plan.running.description,
         "now": plan.running.now or None,
         "seeds": [rollout.seed for rollout in plan.rollouts],
-        "state": "FAIL" if report.exit_code else "PASS",
+        "state": report.state,
         "shape": report.guess.as_json() if report.guess else None,
         **_rollout(main),
         "one_node": smaller.get(Shape.ONE_NODE),

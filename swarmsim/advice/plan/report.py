@@ -11,9 +11,10 @@ from typing import NamedTuple
 from swarmsim.advice.findings import excerpts, markdown, text
 from swarmsim.advice.findings.excerpts import HIDDEN
 from swarmsim.advice.findings.finding import Finding, counts
-from swarmsim.advice.findings.folding import folded_errors
+from swarmsim.advice.findings.folding import DEPENDS_ON_NODES, folded_errors, why_unknown
 from swarmsim.advice.findings.grouping import groups, joined
 from swarmsim.advice.impact.services import Impact
+from swarmsim.api.grouping import group_pairs
 from swarmsim.blocks import Excerpt, join_sections, one_line, paragraph
 from swarmsim.machine import SECOND
 from swarmsim.scenario.compose.findings import WorkloadRole
@@ -104,7 +105,9 @@ class Report:
     @cached_property
     def findings(self) -> list[Finding]:
         """The findings on all shapes, one for each service. Pass those whose fixes are shown through `tested`."""
-        return on_all_shapes(self.plans, self._untested) if self.others else self._untested[0]
+        return (
+            on_all_shapes(self.plans, self._untested, self.guess) if self.guess and self.others else self._untested[0]
+        )
 
     @cached_property
     def _fix_check(self) -> FixCheck:
@@ -131,6 +134,11 @@ class Report:
     @property
     def other_nodes(self) -> list[str]:
         return [describe_nodes(plan.scenario, "with") for plan in self.others]
+
+    @property
+    def folded_nodes(self) -> list[str]:
+        """The `other_nodes` for the lines on folded findings. Beside UNKNOWN, `no further findings` would mislead."""
+        return [] if self.why_unknown and not any(each.is_folded for each in self.findings) else self.other_nodes
 
     @cached_property
     def assumptions(self) -> list[Assumption]:
@@ -167,6 +175,20 @@ class Report:
     def exit_code(self) -> int:
         return int(any(finding.fails for finding in self.findings))
 
+    @cached_property
+    def why_unknown(self) -> list[str]:
+        """The sentences that say that the verdict depends on the nodes, if it does."""
+        by_result = group_pairs(
+            (any(finding.fails for finding in own), plan.scenario)
+            for plan, own in zip(self.plans, self._untested, strict=True)
+            if self.guess and self.guess.counts(Shape.of(plan.scenario))
+        )
+        return why_unknown(by_result.get(True, ()), by_result.get(False, ()))
+
+    @property
+    def state(self) -> str:
+        return "UNKNOWN" if self.why_unknown else verdict_word(self.exit_code)
+
     @property
     def title(self) -> str:
         scenario = self.plan.scenario
@@ -192,7 +214,8 @@ class Report:
         parts.append(folded_errors(self.other_nodes, [each for each in heads if each.is_folded]))
         if not any(each.code == "downtime" and each.level == "error" for each in heads):
             parts.append(self.caveat)
-        return f"{verdict_word(self.exit_code)}: {'; '.join(filter(None, parts))}"
+        parts.append(DEPENDS_ON_NODES if self.why_unknown else "")
+        return f"{self.state}: {'; '.join(filter(None, parts))}"
 
     @property
     def caveat(self) -> str:
@@ -404,12 +427,12 @@ def _head(report: Report, everything: bool) -> list[str]:
 
 
 def _folded(report: Report, everything: bool) -> list[str]:
-    return text.folded_lines(report.other_nodes, report.listed(everything, is_folded=True), everything)
+    return text.folded_lines(report.folded_nodes, report.listed(everything, is_folded=True), everything)
 
 
 def _footer(report: Report) -> list[str]:
     again = [f"again: {one_line(report.command)}"] if report.exit_code else []
-    return [*again, last_line(report.verdict, code=report.exit_code)]
+    return [*report.why_unknown, *again, last_line(report.verdict, code=report.exit_code)]
 
 
 def _section(heading: str, rows: Sequence[Sequence[str]], sentences: Sequence[str] = ()) -> list[str]:
@@ -448,7 +471,7 @@ def _markdown_lines(report: Report, everything: bool) -> Iterator[str]:
     yield from _markdown_services(report)
     yield from _markdown_effects(report)
     yield from markdown.lines(report.listed(everything=True))
-    yield from markdown.folded_lines(report.other_nodes, report.listed(everything=True, is_folded=True))
+    yield from markdown.folded_lines(report.folded_nodes, report.listed(everything=True, is_folded=True))
     yield from _markdown_assumptions(report, everything)
     yield f"again: {markdown.code(report.command)}"
 
@@ -456,6 +479,8 @@ def _markdown_lines(report: Report, everything: bool) -> Iterator[str]:
 def _markdown_head(report: Report) -> Iterator[str]:
     plan, escape = report.plan, markdown.escape
     yield from (f"## {escape(report.verdict)}", "", escape(report.title), "")
+    if report.why_unknown:
+        yield from (escape(" ".join(report.why_unknown)), "")
     if plan.running.now:
         yield from (escape(plan.running.now), "")
     if report.assumed_cluster:

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from swarmsim.advice.findings.excerpts import as_mapping, diff, excerpt, written
 from swarmsim.advice.findings.finding import LEVELS, Finding, Fix, Level, counts
-from swarmsim.advice.findings.folding import folded_errors
+from swarmsim.advice.findings.folding import DEPENDS_ON_NODES, folded_errors
 from swarmsim.advice.findings.grouping import MAX_NAMES
 from swarmsim.advice.findings.ranking import Harm
 from swarmsim.advice.findings.text import in_full
@@ -28,7 +28,7 @@ from .fixes import Candidate
 from .remedies import Remedy
 from .report import Report, confirmation, remedy_kind, trade_off
 from .safety import with_costs
-from .sentences import action, outcome, predicate, reasons, sentence
+from .sentences import action, outcome, predicate, reasons, sentence, what_stays_down
 from .trial import is_timed
 from .unreachable import finding_details, fix_caveats
 from .wordings import KEYS_BY_SUBJECT, WORDINGS
@@ -41,6 +41,13 @@ UNAVOIDABLE_CAUSES = (Cause.SLOW_ROLLBACK, Cause.ONE_WRITER, Cause.SHARED_STORAG
 CHOSEN_CAUSES = (Cause.PINNED, Cause.ONE_NODE)
 #: Causes of a short outage that matters only if clients depend on the service.
 BRIEF_CAUSES = (Cause.ONE_REPLICA, Cause.STOP_FIRST, Cause.NOT_SPREAD)
+#: For the causes that blame a whole section, such as `update_config`: the key in it that decides.
+_DECIDING_KEYS = {
+    Cause.NO_ROLLBACK: "failure_action",
+    Cause.SHORT_MONITOR: "monitor",
+    Cause.STOP_FIRST: "order",
+    Cause.UPDATE_STUCK: "order",
+}
 #: Matches the images of dashboards and other tools for operators, whose users can wait for a restart.
 _TOOL_IMAGE = re.compile(
     "adminer|alertmanager|cadvisor|cerebro|dozzle|exporter|flower|grafana|jaeger|all-in-one|kibana|mailhog"
@@ -92,7 +99,7 @@ def total_counts(report: Report) -> str:
 def verdict(report: Report) -> str:
     """Return the summary line, such as `FAIL: 2 errors, 4 warnings`."""
     survey = report.survey
-    shown = (group.symptoms for group in all_groups(report) if not group.is_folded)
+    shown = [group.symptoms for group in all_groups(report) if not group.is_folded]
     known = sum(all(symptom.baseline == "unchanged" for symptom in symptoms) for symptoms in shown)
     remarks = (
         (known, f"{known} in the baseline"),
@@ -106,11 +113,13 @@ def verdict(report: Report) -> str:
     )
     if remark:
         summary += f" ({remark})"
-    if folded := folded_errors(report.other_nodes, findings(report, is_folded=True)):
-        summary += f"; {folded}"
-    if report.caveat:
-        summary += f"; {report.caveat}"
-    return f"{'FAIL' if report.exit_code else 'PASS'}: {summary}"
+    parts = (
+        summary,
+        what_stays_down(report, [symptom for symptoms in shown for symptom in symptoms if symptom.stays_down]),
+        folded_errors(report.other_nodes, findings(report, is_folded=True)),
+        DEPENDS_ON_NODES if report.why_unknown else report.caveat,
+    )
+    return f"{report.state}: {'; '.join(filter(None, parts))}"
 
 
 def level(report: Report, symptom: Symptom) -> Level:
@@ -158,8 +167,14 @@ def _states_its_replicas(report: Report, service: str) -> bool:
 
 
 def is_repeated(report: Report, symptom: Symptom) -> bool:
-    """Return whether a symptom is no worse, and no newer, than the same one on a more likely shape."""
+    """Return whether a symptom is no worse, and no newer, than the same one on a more likely shape.
+
+    One that fails only on the other main shape is reported there.
+    """
     own = level(report, symptom)
+    there = report.other.survey.symptoms.get(symptom.key) if report.other else None
+    if there is not None and there.fails and own != "error":
+        return True
     if report.linked and report.shape is Shape.ONE_MANAGER and own == "note":
         return True  # only what matters is worth a line on a third shape
     for other in takewhile(lambda other: other.shape is not report.shape, report.linked):
@@ -240,6 +255,7 @@ def as_finding(report: Report, symptoms: Sequence[Symptom], everything: bool = F
         shapes=report.shapes_of(worst),
         tried_on=tried_on(report, worst),
         is_folded=report.is_folded and not worst.fails,
+        stays_down=any(symptom.stays_down for symptom in symptoms),
         subject=hide(worst.problem.risk.place if worst.problem.risk else report.short_name(worst.problem.subject)),
         basis=worst.problem.basis,
     )
@@ -286,11 +302,20 @@ def _excerpts(report: Report, symptom: Symptom, with_name: bool) -> Iterator[Exc
     path = ("services", stack.short_name(service))
     names = symptom.problem.keys or KEYS_BY_SUBJECT.get((cause, symptom.problem.subject), WORDINGS[cause].keys)
     keys = [(*path, *key.split(".")) for key in names.split()]
-    blamed = [excerpt(stack, _item(report, service, key)) for key in keys if written(stack, key) is not None][:1]
+    blamed = [_quote(report, symptom, key) for key in keys if written(stack, key) is not None][:1]
     name = excerpt(stack, path)
     if not blamed or (with_name and (name.file, name.line) != (blamed[0].file, blamed[0].line)):
         yield name
     yield from blamed
+
+
+def _quote(report: Report, symptom: Symptom, path: KeyPath) -> Excerpt:
+    """Quote a key. Of a section that several files share, take the file that has or lacks the deciding key."""
+    cause, service = symptom.key
+    stack = report.survey.scenario.stack.part_defining(service)
+    whole = excerpt(stack, _item(report, service, path))
+    part = excerpt(stack, (*path, _DECIDING_KEYS[cause])) if cause in _DECIDING_KEYS else whole
+    return whole if part.file == whole.file else part
 
 
 def _item(report: Report, service: str, path: KeyPath) -> KeyPath:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from swarmsim.api.specs import RestartCondition
+from swarmsim.api.specs import FailureAction, RestartCondition
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureGroup, FailureKind, kind_of
@@ -17,6 +17,7 @@ from .trial import ServiceProblem
 
 _CHOSEN = "The constraint is taken to be deliberate. To fail for every finding, add --fail-on all."
 _BY_HAND = "Rolling back by hand is taken to be deliberate. To fail for every finding, add --fail-on all."
+_KIND_OF_RELEASE = "A release may never fail in this way. To fail for every finding, add --fail-on all."
 _ONE_OFF = "It may be meant to run only once. If not, give it a role, such as x-sim: {role: singleton}."
 _NO_OTHER_NODE = "No other simulated node can take this task anyway. To fail for every finding, add --fail-on all."
 #: The causes that more nodes would remove.
@@ -41,7 +42,8 @@ def with_doubts(
 def _doubt(problem: ServiceProblem, scenario: Scenario, failure: str) -> str:
     assert problem.severe, f"{problem.key} only warns anyway"
     if problem.cause in (Cause.NO_ROLLBACK, Cause.SHORT_MONITOR):
-        return _BY_HAND
+        update = scenario.services[problem.service].update
+        return _KIND_OF_RELEASE if update and update.failure_action is FailureAction.ROLLBACK else _BY_HAND
     if problem.cause in (Cause.PINNED, Cause.ONE_NODE):
         return _about_constraint(problem.cause, ServiceFacts(scenario, problem.service))
     if problem.cause is Cause.RESTART_POLICY:

@@ -9,7 +9,6 @@ from itertools import islice
 
 from swarmsim.advice.findings.finding import Fix
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.compose.findings import Category
 from swarmsim.scenario.compose.reader import read_yaml
 from swarmsim.scenario.files.file_kinds import is_stack
 from swarmsim.scenario.loader import Scenario
@@ -197,23 +196,10 @@ def _linked(*reports: Report) -> Report:
 
 
 def fold(report: Report) -> None:
-    """Keep the errors of the less likely shape from failing the command, unless the user has asked about them.
-
-    `--fail-on` counts the findings of both shapes. `--within` and a baseline always hold on several nodes too.
-    """
-    if report.linked and report.linked[-1].shape is Shape.ONE_MANAGER:
-        _never_fail(report.linked[-1].survey, report.linked[:-1])
-    folded = report.other
-    if folded is None or report.policy.fail_on is not None:
-        return
-    survey = folded.survey
-    for (cause, _), symptom in survey.symptoms.items():
-        has_limit = report.policy.within is not None and cause.category is not Category.DATA
-        is_asked_for = folded.shape is Shape.SEVERAL and (has_limit or bool(symptom.baseline))
-        also_fails = symptom.key in report.survey.symptoms and report.survey.symptoms[symptom.key].fails
-        if symptom.fails and not is_asked_for and not also_fails:
-            symptom.fails, symptom.would_fail = False, True
-    survey.pass_unless_failing()
+    """Keep the errors on the shapes that do not count from failing the command."""
+    for own in report.linked:
+        if not own.counts:
+            _never_fail(own.survey, report.deciding)
 
 
 def _never_fail(survey: Survey, judged: Sequence[Report]) -> None:

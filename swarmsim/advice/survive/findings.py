@@ -25,7 +25,7 @@ from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from .runs import judge, run_until_settled, try_all
-from .trial import FailureTrials, Policy, ServiceProblem, SymptomKey, Trial
+from .trial import FailureTrials, Policy, ServiceProblem, SymptomKey, Trial, is_inevitable, is_timed
 
 
 @dataclass
@@ -36,7 +36,7 @@ class Symptom:
     trial: Trial
     failures: dict[str, None] = field(default_factory=dict)
     fails: bool = False
-    would_fail: bool = False  # it does not fail only because its shape is the less likely one
+    would_fail: bool = False  # it does not fail only because its shape does not count
     baseline: str = ""  # with `--baseline`: new, worse or unchanged
     is_unknown_to_baseline: bool = False  # its worst failure is of a kind that is newer than the baseline
 
@@ -57,6 +57,12 @@ class Symptom:
     def impact(self) -> Impact:
         """The effect of the worst failure on the service."""
         return self.trial.impacts.get(self.problem.service, Impact())
+
+    @property
+    def stays_down(self) -> bool:
+        """Whether the table of services shows its worst failure as `down forever`."""
+        is_lasting = self.impact.ends_down and not is_inevitable(self.impact, self.trial)
+        return is_lasting and is_timed(self.problem.cause) and bool(self.trial.failure)
 
     @property
     def is_out_of_reach(self) -> bool:
@@ -169,6 +175,10 @@ class Survey:
     def warn(self, text: str) -> None:
         """Add a warning. It comes before those about the stack file, of which a report may show only some."""
         self.scenario = self.scenario.copy_with(warnings=[text, *self.scenario.warnings])
+
+    @property
+    def fails(self) -> bool:
+        return self.ready_after is None or any(symptom.fails for symptom in self.symptoms.values())
 
     @property
     def trials(self) -> list[Trial]:

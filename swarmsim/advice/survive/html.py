@@ -45,7 +45,8 @@ p, ul { margin: 4px 0; } a { color: inherit; } .soft { color: var(--soft); font-
 code { font: 12px/1.4 ui-monospace, "DejaVu Sans Mono", monospace; overflow-wrap: anywhere; }
 pre { font: 12px/1.4 ui-monospace, "DejaVu Sans Mono", monospace; margin: 4px 0; padding: 4px 8px; overflow-x: auto;
   background: var(--panel); } details p { max-width: 60em; }
-.FAIL, .error, del { color: var(--bad); } .PASS, ins { color: var(--good); } del, ins { text-decoration: none; }
+.FAIL, .UNKNOWN, .error, del { color: var(--bad); }
+.PASS, ins { color: var(--good); } del, ins { text-decoration: none; }
 details, section { padding: 5px 8px; border-top: 1px solid var(--line); } summary { cursor: pointer; }
 section:target { background: var(--panel); outline: 2px solid var(--soft); }
 .scroll { overflow-x: auto; } table { border-collapse: collapse; font-variant-numeric: tabular-nums; }
@@ -85,7 +86,7 @@ def _page(report: Report, pages: Pages) -> Iterator[str]:
     yield """<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">"""
     name = survey.scenario.stack.name or survey.scenario.name
     yield f"<title>{_escape(name)}: swarmsim survive</title><style>{_STYLE}</style>"
-    yield f'<h1 class="{"FAIL" if report.exit_code else "PASS"}">{_escape(verdict(report))}</h1>'
+    yield f'<h1 class="{report.state}">{_escape(verdict(report))}</h1>'
     if shown := findings(report):
         yield f'<p id="sentence"><b>The most serious finding:</b> {_escape(shown[0].message)}.</p>'
     yield from (f"<p>{_escape(text)}</p>" for text in report.opening)

@@ -4,7 +4,7 @@ Times are in seconds, and `null` means never.
 
 - `file`, `nodes`, `assumed`, `seeds`: the input. `assumed` has the options that describe the assumed nodes.
 - `now`: for an imported swarm, the sentence on the state in which each run begins.
-- `state`, `comes_up`: `PASS` or `FAIL`, and whether the stack starts without any failure.
+- `state`, `comes_up`: `PASS`, `FAIL` or `UNKNOWN`, and whether the stack starts without any failure.
 - `findings`, `accepted`: each has a `category`, `cause`, `title`, `fails` and `services`. Each service has its
   `effect`, the worst `failure` and `seed`, the command that repeats that run (`again`), and its `fixes`, with their
   `costs`. These and its `basis` are as in the report of `plan`.
@@ -86,7 +86,7 @@ def report_as_json(report: Report) -> dict[str, Any]:
     """Return the whole report, including the findings that remain with the override."""
     main = report.largest
     data = _on_its_shape(main)
-    data |= {"state": "FAIL" if report.exit_code else "PASS", "warnings": list(report.survey.scenario.warnings)}
+    data |= {"state": report.state, "warnings": list(report.survey.scenario.warnings)}
     data |= {"shape": report.guess.as_json() if report.guess else None, "one_node": None, "one_manager": None}
     data["fail_on"] = sorted(map(str, report.policy.fail_on or ()))
     data["not_checked"] += [own.untried for own in report.linked if own.untried]

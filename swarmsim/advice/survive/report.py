@@ -6,11 +6,12 @@ A *survey* holds the trials of one stack. Each *finding* is a cause, with a *sym
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from swarmsim.advice.findings.excerpts import as_mapping
 from swarmsim.advice.findings.finding import Setting
+from swarmsim.advice.findings.folding import why_unknown
 from swarmsim.advice.impact.request_counts import describe_assumed_needs
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.grouping import group_pairs
@@ -27,7 +28,7 @@ from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, ShapeGuess, de
 from swarmsim.scenario.workload.times import ContainerTimes, caveats, times_by_service
 from swarmsim.scenario.workload.unchecked import not_checked, unchecked
 from swarmsim.scenario.workload.variable_mask import VariableMask
-from swarmsim.text import count_of, format_length, join_and, join_commas, shell_join
+from swarmsim.text import count_of, format_length, join_and, join_commas, shell_join, verdict_word
 from swarmsim.trace.application import PathStep, RequestPath
 from . import sensitivity
 from .assumptions import assumptions
@@ -38,7 +39,7 @@ from .remedies import Remedy
 from .repair import Repair
 from .runs import is_unjudged_job
 from .sensitivity import Alternatives
-from .trial import NOTABLE, Policy, Trial, most_unreachable
+from .trial import NOTABLE, Policy, Trial, is_inevitable, most_unreachable
 
 #: The failure groups in which dependencies matter. The others affect all services together.
 _DEPENDENCY_GROUPS = (FailureGroup.NODE, FailureGroup.MAINTENANCE, FailureGroup.UPDATE)
@@ -77,6 +78,15 @@ class Report:
         return [self, *(report for report in self.linked if report.shape is not self.shape)]
 
     @property
+    def counts(self) -> bool:
+        """Whether the errors on this shape decide the verdict."""
+        return self.guess is None or self.guess.counts(self.shape)
+
+    @property
+    def deciding(self) -> list[Report]:
+        return [report for report in self.all_shapes if report.counts]
+
+    @property
     def where(self) -> str:
         return describe_nodes(self.survey.scenario, "with")
 
@@ -87,7 +97,7 @@ class Report:
     @property
     def fully_tried_nodes(self) -> list[str]:
         """The `other_nodes` of which the report may say that they have no further findings."""
-        return [own.where for own in self.linked[1:] if not own.untried and not own.not_judged]
+        return [own.where for own in self.linked[1:] if not (own.untried or own.not_judged or own.survey.fails)]
 
     @property
     def largest(self) -> Report:
@@ -114,6 +124,27 @@ class Report:
     @property
     def exit_code(self) -> int:
         return exit_code(self.trials)
+
+    @property
+    def why_unknown(self) -> list[str]:
+        """The sentences that say that the verdict depends on the nodes, if it does."""
+        if not self.exit_code or self.not_judged:
+            return []
+        by_result = group_pairs((own.survey.fails, own.survey.scenario) for own in self.deciding)
+        return why_unknown(by_result.get(True, ()), by_result.get(False, ()))
+
+    @property
+    def state(self) -> str:
+        return "UNKNOWN" if self.why_unknown else verdict_word(self.exit_code)
+
+    @property
+    def test_cases(self) -> list[Trial]:
+        """The trials for JUnit, in which an error that depends on the nodes is UNKNOWN."""
+        why = self.why_unknown
+        return [
+            replace(t, state="UNKNOWN", reasons=t.reasons + why) if why and t.state == "FAIL" else t
+            for t in self.trials
+        ]
 
     @cached_property
     def alternatives(self) -> Mapping[str, Alternatives]:
@@ -163,7 +194,7 @@ class Report:
     def closing(self) -> list[str]:
         """The paragraphs with which every format ends."""
         if self.exit_code:
-            return []
+            return self.why_unknown
         return ["A PASS means that no finding counts as an error. Any outages above still happen."]
 
     @property
@@ -223,7 +254,7 @@ class Report:
             rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
             trials = filter(None, (most_unreachable(service, row.trials, NOTABLE) for row in rows))
             pairs += [(trial.unreachable[service], trial) for trial in trials]
-        kept = [(impact, trial) for impact, trial in pairs if not _is_inevitable(impact, trial)]
+        kept = [(impact, trial) for impact, trial in pairs if not is_inevitable(impact, trial)]
         if not any(impact for impact, _ in kept):  # a lasting outage hides nothing here, and "ok" would be untrue
             kept += [(impact, trial) for impact, trial in pairs if not impact.recovers]
         return max(kept, key=lambda pair: pair[0].rank, default=None)
@@ -504,18 +535,6 @@ class Report:
         if symptom in self.repair.unexpected:
             return "new"
         return "trade-off" if self.survey.ready_after is not None else "now visible"
-
-
-def _is_inevitable(impact: Impact, trial: Trial) -> bool:
-    """Return whether an impact is left out of the table of services, where it would hide all others.
-
-    Every service is down without power or its storage. Every container without a health check can hang forever, and
-    none is replaced after a clean exit under `on-failure`. A note or a finding reports these cases instead.
-    """
-    kind = kind_of(trial.failure)
-    if kind.stops_all_nodes or kind.removes_storage:
-        return impact.recovers
-    return (kind.hangs or kind.exits_cleanly) and not impact.recovers
 
 
 def time_unreachable(impact: Impact) -> str:

@@ -25,7 +25,13 @@ def sarif(report: Report) -> dict[str, Any]:
                 by_key[symptom.key] = _result(own, symptom)
     problems = [*report.why_not_up, *(trial.headline for trial in report.not_judged)]
     default = excerpt(report.survey.scenario.stack, ("services",))
-    return log("swarmsim survive", list(by_key.values()), default, problems, report.caveat)
+    return log(
+        "swarmsim survive",
+        list(by_key.values()),
+        default,
+        problems,
+        " ".join([*report.why_unknown, report.caveat]).strip(),
+    )
 
 
 def _result(report: Report, symptom: Symptom) -> Finding:

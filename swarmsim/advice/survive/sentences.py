@@ -8,13 +8,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 
 from swarmsim.advice.impact.services import Impact
+from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.survival.failure_cases import DURATION_TEXT, LATE_CRASH_SECONDS, FailureGroup, kind_of
 from swarmsim.scenario.workload.data_risks import RiskKind
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.text import Predicate, capitalize_first, format_length, join_and
+from swarmsim.text import Predicate, capitalize_first, count_of, format_length, join_and
 from .findings import Symptom
 from .fixes import Candidate
 from .remedies import Remedy
@@ -124,6 +125,18 @@ def _when(symptom: Symptom, count: int) -> str:
     if subject and symptom.problem.cause.category is Category.OUTAGE:  # the image is that of another service
         when = when.replace("an image", "an image of {subject}")
     return when.format(node=node, subject=subject, failure=failure)
+
+
+def what_stays_down(report: Report, symptoms: Sequence[Symptom]) -> str:
+    """Name the services that stay down, and the first two failures after which they do. Return "" if there are none."""
+    by_failure = list(group_by(symptoms, lambda symptom: _when(symptom, 1)).values())
+    clauses = []
+    for own in by_failure[:2]:
+        names = list(dict.fromkeys(report.short_name(symptom.problem.service) for symptom in own))
+        subject = f"{join_and(names, 2)} {Predicate('stays', 'stay', 'down').form(len(names))}"
+        clauses.append((subject, _when(own[0], len(names))))
+    text = "; ".join(f"{subject} {' or '.join(cases)}" for subject, cases in group_pairs(clauses).items())
+    return f"{text} (and {count_of(len(by_failure) - 2, 'more case')})" if len(by_failure) > 2 else text
 
 
 def _other_effect(symptom: Symptom, time: Callable[[Micros], str]) -> Predicate:
@@ -265,7 +278,7 @@ def table_notes(report: Report, table: Sequence[Sequence[str]]) -> list[str]:
     if not report.exit_code and any(impact.is_permanent for impact, _ in worst):
         notes.append(
             "`forever` and `crash loop` last until somebody acts, but can pass if they rest on a guess or may be "
-            "your choice, such as rolling back by hand."
+            "your choice."
         )
     return notes
 

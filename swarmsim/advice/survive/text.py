@@ -83,7 +83,7 @@ def quiet_lines(report: Report, elapsed: float, *, table: bool = False) -> list[
     shows_folded = any(each.level == "error" or each.is_new_or_worse for each in findings(report, is_folded=True))
     folded = _folded(report, everything=False) if shows_folded else []
     now = paragraph(report.survey.scenario.describe_now())
-    return join_sections([now, findings_text.lines(shown), folded, [_last_line(report, elapsed)]])
+    return join_sections([now, findings_text.lines(shown), folded, [*report.why_unknown, _last_line(report, elapsed)]])
 
 
 def _folded(report: Report, everything: bool) -> list[str]:

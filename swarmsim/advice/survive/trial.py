@@ -16,7 +16,7 @@ from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.compose.origin import accepted_findings
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.survival.failure_cases import FailureCase
+from swarmsim.scenario.survival.failure_cases import FailureCase, kind_of
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import Predicate
@@ -168,6 +168,18 @@ class Trial(RunRecord):
         """A sort key; greater is worse."""
         is_down = self.lowest == 0 and self.longest_outage is not None
         return not self.recovered or self.stuck != "", is_down, self.longest_outage or 0.0
+
+
+def is_inevitable(impact: Impact, trial: Trial) -> bool:
+    """Return whether an impact is left out of the table of services, where it would hide all others.
+
+    Every service is down without power or its storage. Every container without a health check can hang forever, and
+    none is replaced after a clean exit under `on-failure`. A note or a finding reports these cases instead.
+    """
+    kind = kind_of(trial.failure)
+    if kind.stops_all_nodes or kind.removes_storage:
+        return impact.recovers
+    return (kind.hangs or kind.exits_cleanly) and not impact.recovers
 
 
 def most_unreachable(service: str, trials: Iterable[Trial], by: Micros = MIN_UPTIME) -> Trial | None:

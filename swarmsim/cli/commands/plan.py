@@ -148,7 +148,8 @@ def plan(
     if sarif is not None:
         top = excerpts.excerpt(scenario.stack, ("services",))
         findings = report.tested(report.findings)
-        outputs.write_json("plan sarif", sarif_log("swarmsim plan", findings, top, caveat=report.caveat))
+        caveat = " ".join([*report.why_unknown, report.caveat]).strip()
+        outputs.write_json("plan sarif", sarif_log("swarmsim plan", findings, top, caveat=caveat))
     return report.exit_code
 
 
@@ -164,8 +165,10 @@ def _test_cases(file: str, report: Report) -> list[RunRecord]:
             continue
         locations = dict.fromkeys(excerpt.location for excerpt in finding.excerpts)
         for label in [f"service {name}" for name in finding.services] or ["stack"]:
-            reasons.setdefault(label, []).extend([f"{finding.code}: {finding.message}", *locations, *finding.details])
+            reasons.setdefault(label, []).extend(
+                [f"{finding.code}: {finding.message}", *locations, *finding.details, *report.why_unknown]
+            )
     return [
-        NamedRecord(RunSpec(file), -1, "FAIL" if lines else "PASS", lines, label=label, again=report.command)
+        NamedRecord(RunSpec(file), -1, report.state if lines else "PASS", lines, label=label, again=report.command)
         for label, lines in reasons.items()
     ]

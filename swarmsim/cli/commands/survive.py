@@ -56,7 +56,8 @@ def survive(
         typer.Option(
             metavar="CATEGORIES",
             help="Exit with 1 for findings of these categories: outage, data, quorum, release, all or none. "
-            "Default: only if data is lost, a service stays down, an update never ends, or --within is exceeded.",
+            "Default: only for errors, such as lost data, a stuck update or an outage beyond --within. "
+            "A pinned service or a rollback by hand is no error, even if the service stays down.",
         ),
     ] = None,
     fix: Annotated[
@@ -161,7 +162,7 @@ def survive(
 
     echo("\n".join(lines))
     if junit is not None:
-        outputs.write_junit(report.trials)
+        outputs.write_junit(report.test_cases)
     if json_ is not None:
         ranked = {"ranking": ranking.as_json()} if ranking and ranking.grid.seeds else {}
         outputs.write_json("survive json", report_as_json(report) | ranked)

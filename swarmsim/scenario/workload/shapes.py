@@ -48,6 +48,13 @@ class ShapeGuess(NamedTuple):
     one_node: Scenario | None  # the stack on one node, or None if it cannot run there
     one_manager: Scenario | None = None  # the stack on one manager with workers, if that is worth trying
 
+    def counts(self, shape: Shape) -> bool:
+        """Return whether the errors on a shape decide the verdict: it is a main one, and the stack can be placed."""
+        if shape is Shape.ONE_NODE and (node := self.one_node) is not None:
+            has_place = all(ServiceFacts(node, name).matching for name in node.services)
+            return shape is self.likely or (has_place and not any(_obstacles(node, node.stack.services)))
+        return shape is Shape.SEVERAL
+
     def as_json(self) -> dict[str, Any]:
         judged = [Shape.SEVERAL] if self.one_node is None else MAIN_SHAPES
         why = "the files need no more" if self.likely is Shape.ONE_NODE else self.reason  # a released JSON value

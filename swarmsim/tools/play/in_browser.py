@@ -81,9 +81,14 @@ def _summary(report: Report) -> dict[str, Any]:
     for finding in findings(report):
         fixes = "".join(" ".join([f"{fix.label}:", fix.wording, *fix.caveats]) for fix in finding.fixes[:1])
         where = "".join(excerpt.location for excerpt in finding.excerpts[:1])
-        rows.append(["FAIL" if finding.level == "error" else finding.level, finding.message, where, fixes])
+        rows.append([report.state if finding.level == "error" else finding.level, finding.message, where, fixes])
     tables = [rows, report.service_table(), report.entry_table()]
-    remarks = [report.title, *report.why_not_up, *(f"Warning: {text}" for text in report.survey.scenario.warnings)]
+    remarks = [
+        report.title,
+        *report.why_unknown,
+        *report.why_not_up,
+        *(f"Warning: {text}" for text in report.survey.scenario.warnings),
+    ]
     if report.guess is not None:
         remarks.append(f"Assumed: {report.guess.likely}, as {report.guess.reason}.")
     for heading, folded in sections(report.other_nodes, findings(report, is_folded=True)).items():

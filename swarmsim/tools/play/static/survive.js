@@ -10,7 +10,7 @@ const FIELDS = ["stack", "variables", "managers", "workers"];
 function surviveReport({ summary, run, lines, html }) {
   const blobUrl = (page) => URL.createObjectURL(new Blob([page], { type: "text/html" }));
   const row = (tag, texts) => {
-    const cells = texts.map((text) => h(tag, { class: text === "FAIL" ? "bad" : "" }, text));
+    const cells = texts.map((text) => h(tag, { class: ["FAIL", "UNKNOWN"].includes(text) ? "bad" : "" }, text));
     return h("tr", null, cells);
   };
   const table = ([header, ...rows]) => {
