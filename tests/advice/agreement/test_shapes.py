@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 from typing import Any
+from xml.etree.ElementTree import fromstring
 
 import pytest
 
@@ -21,6 +22,7 @@ PROXY = HOST_PORT | on("node.role == manager", **START_FIRST)
 RESTART = {"environment": {"RELEASE": "2"}}
 UPDATE = "--failure update"
 ONE, SEVERAL = ["one node"], ["several nodes"]
+OPTIONS = "--managers 1 --workers 0 or --managers 3 --workers 3"
 FOUR, SIX = "1 manager with 3 workers", "3 managers with 3 workers"
 
 
@@ -66,24 +68,52 @@ def test_a_command_that_says_anything_about_nodes_judges_only_those(survive: Sur
 # ---- folding ------------------------------------------------------------------------------------------------
 
 
-def test_an_error_of_the_other_shape_is_named_but_does_not_fail(plan: PlanChange, survive: Survive) -> None:
+def test_an_error_on_only_one_shape_is_unknown(plan: PlanChange, survive: Survive) -> None:
     planned, surveyed = plan({"db": POSTGRES}, {"db": POSTGRES | RESTART}, ""), survive({"db": DATABASE}, UPDATE)
 
     for out in (planned, surveyed):
-        assert out.code == 0
+        assert (out.code, out.data["state"]) == (1, "UNKNOWN")
         assert "assumed: one node, as the stack fits on one" in out.text
         assert out.data["shape"]["why"] == "the files need no more"
-        assert f"If you have {SIX}: db can restart on another node, without its data (error[empty-volume])" in out.text
-        assert f"1 error if you have {SIX}" in out.text
+        assert "error[empty-volume]: db can restart on another node" in out.text
+        assert "no further findings" not in out.text
     for finding in (planned.data["findings"][0], surveyed.findings["empty-volume", "db"]):
-        assert (finding["holds_on"], finding["folded"]) == (SEVERAL, True)
+        assert (finding["holds_on"], finding["folded"]) == (SEVERAL, False)
 
 
-def test_a_quiet_report_still_names_a_folded_error(plan: PlanChange, survive: Survive) -> None:
+def test_a_quiet_report_has_the_error_and_the_options_for_both_shapes(plan: PlanChange, survive: Survive) -> None:
     planned = plan({"db": POSTGRES}, {"db": POSTGRES | RESTART}, "--quiet")
 
     for out in (planned, survive({"db": DATABASE}, f"{UPDATE} --quiet")):
-        assert f"If you have {SIX}: db can restart" in out.text
+        assert all(text in out.text for text in ("error[empty-volume]", OPTIONS, "UNKNOWN: "))
+
+
+@pytest.mark.usefixtures("without_fixes")
+@pytest.mark.parametrize(
+    ("db", "nodes", "state"),
+    [
+        (POSTGRES, "--managers 1 --workers 0", "PASS"),
+        (POSTGRES, "--managers 3 --workers 3", "FAIL"),
+        (POSTGRES | {"x-sim": {"accept": ["empty-volume"]}}, "", "PASS"),
+        ({"image": "postgres:16"}, "", "FAIL"),  # on both shapes
+        (POSTGRES | on("node.role == worker"), "--workers 3", "FAIL"),
+        ({"image": "postgres:16"} | on("node.role == worker"), "", "FAIL"),  # on the only shape that counts
+    ],
+)
+def test_the_verdict_is_known_if_all_shapes_that_count_agree(
+    plan: PlanChange, survive: Survive, db: dict[str, Any], nodes: str, state: str
+) -> None:
+    planned = plan({"db": db}, {"db": db | RESTART}, nodes)
+    surveyed = survive("site.yml", f"{UPDATE} {nodes}")
+
+    assert (planned.data["state"], surveyed.data["state"]) == (state, state)
+
+
+@pytest.mark.usefixtures("without_fixes")
+def test_an_error_in_the_baseline_does_not_make_the_verdict_unknown(survive: Survive) -> None:
+    survive({"db": DATABASE}, f"{UPDATE} --baseline known.json --update-baseline")
+
+    assert survive({"db": DATABASE}, f"{UPDATE} --baseline known.json").data["state"] == "PASS"
 
 
 def test_a_host_port_with_start_first_is_stuck_on_one_node_and_moves_on_several(plan: PlanChange) -> None:
@@ -98,27 +128,38 @@ def test_a_host_port_with_start_first_is_stuck_on_one_node_and_moves_on_several(
     )
 
 
-def test_with_a_sign_of_several_nodes_the_findings_of_one_are_folded(plan: PlanChange, survive: Survive) -> None:
+def test_with_a_sign_of_several_nodes_an_error_on_one_is_unknown_too(plan: PlanChange, survive: Survive) -> None:
     others = {"a": on("node.labels.a == yes"), "b": on("node.labels.b == yes")}
 
     planned = plan({"proxy": PROXY, **others}, {"proxy": PROXY | RESTART, **others}, "")
     surveyed = survive({"proxy": PROXY, **others}, UPDATE)
 
     for out in (planned, surveyed):
-        assert out.code == 0
+        assert (out.code, out.data["state"]) == (1, "UNKNOWN")
         assert "warning[port-moves]: proxy" in out.text
-        assert "error[update-stuck]" in out.text.partition(f"If you have one node or {FOUR}:")[2]
+        assert "error[update-stuck]" in out.text
 
 
-def test_a_new_need_for_workers_is_named_for_a_stack_that_fitted_on_one_node(plan: PlanChange) -> None:
-    planned = plan({"web": {}}, {"web": on("node.role == worker")}, "")
+@pytest.mark.parametrize(
+    "new",
+    [
+        on("node.role == worker"),
+        on("node.hostname == nas"),
+        {"deploy": {"replicas": 2, "placement": {"max_replicas_per_node": 1}}},
+    ],
+)
+def test_one_node_is_named_but_does_not_count_if_the_new_version_does_not_fit(
+    plan: PlanChange, new: dict[str, Any]
+) -> None:
+    planned = plan({"web": {}}, {"web": new}, "")
 
-    assert "If you have one node: the update of web never finishes" in planned.text
+    assert (planned.code, planned.data["state"]) == (0, "PASS")
+    assert "If you have one node: " in planned.text
 
 
 @pytest.mark.usefixtures("without_fixes")
-@pytest.mark.parametrize(("options", "code"), [("--fail-on data", 1), ("--fail-on release", 0), ("--within 1m", 0)])
-def test_fail_on_counts_folded_findings(survive: Survive, options: str, code: int) -> None:
+@pytest.mark.parametrize(("options", "code"), [("--fail-on data", 1), ("--fail-on release", 0), ("--within 1m", 1)])
+def test_fail_on_counts_the_findings_of_both_shapes(survive: Survive, options: str, code: int) -> None:
     out = survive({"db": DATABASE}, f"{UPDATE} {options}")
 
     assert (out.code, any(line.startswith("error[empty-volume]") for line in out.lines)) == (code, bool(code))
@@ -143,19 +184,28 @@ def test_within_is_not_broken_by_the_loss_of_the_assumed_only_node(survive: Surv
     assert not any(row["name"].startswith(("off", "gone")) for row in out.data["one_node"]["failures"])
 
 
-@pytest.mark.parametrize(("services", "code"), [({"db": DATABASE}, 0), ({"proxy": PROXY}, 1)])
+@pytest.mark.parametrize(
+    ("db", "state"), [({}, "PASS"), (POSTGRES, "UNKNOWN"), (PROXY, "UNKNOWN"), ({"image": "postgres:16"}, "FAIL")]
+)
 def test_the_exit_code_and_every_output_agree_whichever_outputs_are_asked_for(
-    survive: Survive, services: dict[str, Any], code: int
+    plan: PlanChange, survive: Survive, db: dict[str, Any], state: str
 ) -> None:
-    plain = app.main(["survive", write_stack(services), "--failure", "update", "--seeds", "1", "--jobs", "1"])
+    outputs = "--sarif {0}.sarif --junit {0}.xml --markdown {0}.md"
+    planned = plan({"db": db}, {"db": db | RESTART}, outputs.format("plan"))
+    plain = app.main(["survive", "site.yml", "--failure", "update", "--seeds", "1", "--jobs", "1"])
+    surveyed = survive("site.yml", f"{UPDATE} --all {outputs.format('survive')} --html out.html")
 
-    out = survive(services, f"{UPDATE} --all --sarif out.sarif --junit out.xml --markdown out.md --html out.html")
-
-    results = json.loads(Path("out.sarif").read_text())["runs"][0]["results"]
-    assert (plain, out.code, out.data["state"]) == (code, code, ["PASS", "FAIL"][code])
-    assert {result["ruleId"] for result in results} == {cause for cause, _ in out.findings}
-    assert any(result["level"] == "error" for result in results) == ("<failure" in Path("out.xml").read_text()) == code
-    assert all(f"If you have {SIX}" in Path(name).read_text() for name in ("out.md", "out.html"))
+    assert plain == surveyed.code
+    assert f'<h1 class="{state}">{state}: ' in Path("out.html").read_text()
+    for name, out in (("plan", planned), ("survive", surveyed)):
+        sarif, junit, markdown = (Path(f"{name}.{ending}").read_text() for ending in ("sarif", "xml", "md"))
+        results = json.loads(sarif)["runs"][0]["results"]
+        assert (out.code, out.data["state"]) == (state != "PASS", state)
+        assert f"{state}: " in out.text and markdown.startswith(f"## {state}: ")
+        assert any(result["level"] == "error" for result in results) == out.code
+        assert {case.get("type") for case in fromstring(junit).iter("failure")} == {state} - {"PASS"}
+        assert {OPTIONS in text for text in (out.text, sarif, junit, markdown)} == {state == "UNKNOWN"}
+    assert {result["ruleId"] for result in results} == {cause for cause, _ in surveyed.findings}
 
 
 # ---- one manager with workers -------------------------------------------------------------------------------
@@ -214,7 +264,7 @@ def test_a_warning_that_is_an_error_on_other_nodes_is_not_repeated(survive: Surv
 
     assert out.findings["restart-policy", "web"]["tried_on"] == {"one node": "warning", SIX: "error"}
     assert out.text.count("does not come back") == 1
-    assert f"1 error if you have {SIX}" in out.text
+    assert out.data["state"] == "UNKNOWN"
 
 
 # ---- baselines ----------------------------------------------------------------------------------------------
@@ -301,7 +351,7 @@ def test_what_is_said_about_other_nodes_agrees_with_a_run_on_them(
         assert actual.findings.keys() <= said.findings.keys()
     else:
         assert actual.code == 1
-        assert f"error if you have {where}" in said.text or f"(use {given})" in said.text
+        assert f"error if you have {where}" in said.text or given in said.text
     for key, finding in said.findings.items():
         if where in finding["tried_on"]:
             assert (key in actual.findings) is (finding["tried_on"][where] is not None), key

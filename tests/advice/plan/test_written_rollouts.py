@@ -28,7 +28,7 @@ from swarmsim.api.present import CURRENT, Activity, Failure, FailureKind, Servic
 from swarmsim.api.specs import Mount
 from swarmsim.scenario.compose.loader import load_stack
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.workload.shapes import Shape
+from swarmsim.scenario.workload.shapes import Shape, ShapeGuess
 from .conftest import POSTGRES, on
 
 Keys = dict[str, Any]
@@ -88,23 +88,24 @@ def settings(finding: Finding) -> Keys:
         ("no-start", ("error", "error"), [("error", False, 2)]),
         ("no-start", ("error", "warning"), [("error", False, 2)]),
         ("no-start", ("error", None), [("error", False, 1)]),
-        ("no-start", ("warning", "error"), [("warning", False, 2), ("error", True, 1)]),
+        ("no-start", ("warning", "error"), [("error", False, 1)]),
         ("downtime", (None, "error"), [("error", False, 1)]),
         ("downtime", (None, "warning"), [("warning", True, 1)]),
     ],
 )
-def test_a_finding_that_is_new_or_worse_on_a_later_shape_is_folded_unless_it_breaks_the_limit(
+def test_a_finding_that_is_new_or_worse_on_a_later_shape_is_folded_unless_it_is_an_error(
     code: str, levels: tuple[Level | None, ...], expected: list[tuple[str, bool, int]]
 ) -> None:
     plans = [planned(scenario, scenario) for scenario in (site({}), site({}, managers=3))]
-    merged = on_all_shapes(plans, [[Finding(level, code, "")] if level else [] for level in levels])
+    guess = ShapeGuess(Shape.ONE_NODE, "", plans[0].scenario)
+    merged = on_all_shapes(plans, [[Finding(level, code, "")] if level else [] for level in levels], guess)
     assert [(each.level, each.is_folded, len(each.shapes)) for each in merged] == expected
     assert tuple(level for _, level in merged[-1].tried_on) == levels
 
 
-def test_the_limit_does_not_hold_on_one_node_if_that_shape_is_less_likely() -> None:
+def test_an_error_on_one_node_is_folded_if_the_stack_cannot_run_there() -> None:
     plans = [planned(scenario, scenario) for scenario in (site({}, managers=3), site({}))]
-    (merged,) = on_all_shapes(plans, [[], [Finding("error", "downtime", "")]])
+    (merged,) = on_all_shapes(plans, [[], [Finding("error", "downtime", "")]], ShapeGuess(Shape.SEVERAL, "", None))
     assert (merged.is_folded, merged.shapes) == (True, (Shape.ONE_NODE,))
 
 
