@@ -45,7 +45,7 @@ def lines(findings: Sequence[Finding], everything: bool = False, brief: bool = F
         else:
             omitted.append(finding)
     has_others = brief or any(finding.stays_down and finding.level != "error" for finding in findings)
-    additions = ["the details and fixes of these" if has_others else "the details of every error"] if headlines else []
+    additions = ["the details of these" if has_others else "the details of every error"] if headlines else []
     if omitted:
         additions.append(f"{counts(omitted)}: {join_and([finding.code for finding in omitted], 8)}")
     if additions:

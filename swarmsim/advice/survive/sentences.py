@@ -133,7 +133,7 @@ def what_stays_down(report: Report, symptoms: Sequence[Symptom]) -> str:
     clauses = []
     for own in by_failure[:2]:
         names = list(dict.fromkeys(report.short_name(symptom.problem.service) for symptom in own))
-        subject = f"{join_and(names, 2)} {Predicate('stays', 'stay', 'down').form(len(names))}"
+        subject = f"{join_and(names, 3)} {Predicate('stays', 'stay', 'down').form(len(names))}"
         clauses.append((subject, _when(own[0], len(names))))
     text = "; ".join(f"{subject} {' or '.join(cases)}" for subject, cases in group_pairs(clauses).items())
     return f"{text} (and {count_of(len(by_failure) - 2, 'more case')})" if len(by_failure) > 2 else text
@@ -276,10 +276,7 @@ def table_notes(report: Report, table: Sequence[Sequence[str]]) -> list[str]:
     notes = [f"{kind}: {_WHEN[kind].format(node='a node', subject='a node')}" for kind in kinds]
     worst = filter(None, (report.worst(name, group) for name in report.services for group in FailureGroup))
     if not report.exit_code and any(impact.is_permanent for impact, _ in worst):
-        notes.append(
-            "`forever` and `crash loop` last until somebody acts, but can pass if they rest on a guess or may be "
-            "your choice."
-        )
+        notes.append("`forever` and `crash loop` last until somebody acts, but a guess or your own choice can pass.")
     return notes
 
 
