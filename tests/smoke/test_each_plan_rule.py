@@ -58,6 +58,7 @@ DEPLOYS = {
     "update-stuck": changed("error", HOST_PORT | START_FIRST, RESTART),
     "no-start": changed("error", POSTGRES, {"image": "postgres:17"}),
     "one-off-update": changed("error", {"deploy": ONE_OFF, "x-sim": {"run": "1s"}}, RESTART),
+    "client-waits": changed("warning", {"deploy": ONE_OFF, "x-sim": {"run": "1s"}}, {}),
     "already-broken": Deploy(
         "warning", {"app": on("node.labels.gpu == yes")}, {"app": on("node.labels.gpu == yes")}, "", []
     ),

@@ -7,8 +7,6 @@ from collections.abc import Iterator
 ADVICE = """\
 - **`plan`** gives the duration of a deploy, and judges `--max-downtime` and lost requests, as if a database with the
   finding `no-start` had started. That finding is an error anyway.
-  If one deploy both adds a replica and replaces tasks, `plan` may blame `start-first` for two writers on one volume.
-  Check `replicas` too, because another update order does not stop two replicas from sharing the volume.
   If a deploy shrinks a cluster such as etcd, `plan` takes the quorum from the old number of members. It may report
   `cluster-down` although you have already removed members with the cluster's own tools.
 - **`why`** assumes that a container which failed within two minutes wrote no data. If its successor runs on another

@@ -86,6 +86,7 @@ class Finding:
     fixes: tuple[Fix, ...] = ()
     command: str = ""  # repeats the run that shows the finding
     title: str = ""  # describes the rule in a few words, for SARIF
+    help: str = ""  # says more about the rule, for SARIF
     tags: tuple[str, ...] = ()  # the categories of the rule, for SARIF
     baseline: str = ""  # `new`, `worse` or `unchanged`, if the findings were compared with a baseline
     harm: Harm = Harm.SURPRISE

@@ -11,7 +11,7 @@ A plan compares the running specs with those that Docker's client would send, an
     old_containers.py decides which `x-sim` settings describe the running containers
     changes.py        decides what happens to each service; `spec_diff.py` finds the keys that differ
     rollout.py        simulates the deploy with each seed, from the specs that `setup.py` builds
-    client_exit.py    predicts the exit code of Docker's own client
+    client_exit.py    predicts how Docker's own client ends for a service, and `client.py` reports that for the stack
     planner.py        puts the comparison and the simulations together as a `Plan`
     findings.py       turns a plan into errors and warnings; `data.py`, `writers.py` and `ignored.py` add theirs
     data_use.py       adds the findings about a store that finds its data, but cannot use it

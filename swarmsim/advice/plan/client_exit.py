@@ -1,4 +1,4 @@
-"""Predicts the exit code of `docker stack deploy --detach=false`, which is all that most pipelines look at.
+"""Predicts how `docker stack deploy --detach=false` ends, which is all that most pipelines look at.
 
 Follows `ServiceProgress` in docker/cli cli/command/service/progress/progress.go. The client waits for each service in
 turn, and reports an error only for a paused update or a paused rollback. It is content with a completed update even if
@@ -7,40 +7,47 @@ the tasks fail, and otherwise waits until all tasks have run for the `monitor` p
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-
 from swarmsim.analysis.history.services import ServiceHistory
-from swarmsim.api.specs import DEFAULT_MONITOR, Global, ServiceSpec
+from swarmsim.api.specs import (
+    Global,
+    Replicated,
+    ReplicatedJob,
+    RestartCondition,
+    RestartPolicy,
+    ServiceSpec,
+    monitor_period,
+)
 from swarmsim.api.states import UPDATE_PAUSED, UpdateState
+from swarmsim.api.values import Micros
+
+#: The exit codes that the wait for one service can give, or `WAITS`. There are several if it depends on timing.
+Endings = set[int | None]
+WAITS = None
 
 
-def exit_code_for(spec: ServiceSpec, service: ServiceHistory, is_working: bool) -> int | None:
-    """Return the result of the wait for one service, or None if it may never end or depends on the client's timing.
-
-    `is_working` says that the service ends with all its tasks, and that they do not crash.
-    """
+def endings_for(spec: ServiceSpec, service: ServiceHistory, start: Micros, is_working: bool) -> Endings:
+    """`start` is when the deploy began. `is_working` says that the service ends with all its tasks, and none crash."""
     behaviour, state = spec.task.container.behaviour, service.update.now
+    outlasts = [time >= monitor_period(spec.update) for time in behaviour.run or ()]
     if state in UPDATE_PAUSED:
-        # The client may have moved on by the time that a container exits after the `monitor` period.
-        monitor = (spec.update and spec.update.monitor) or DEFAULT_MONITOR
-        if behaviour.run is not None and max(behaviour.run) >= monitor:
-            return None
-        return 1
-    if state is UpdateState.COMPLETED:
-        return 0
-    if not is_working:
-        return None
+        return {0, 1} if any(outlasts) else {1}  # the client may have moved on by the time that a container exits
+    if state is UpdateState.COMPLETED or spec.mode in (Replicated(0), ReplicatedJob(0, 0)):
+        return {0}
     if service.is_job:
-        return 0 if service.completed.now and not behaviour.exit else None
-    if state is UpdateState.ROLLBACK_COMPLETED:
-        return 0
-    has_no_node = isinstance(spec.mode, Global) and not service.listed.now
-    if state is not None or behaviour.run is not None or has_no_node:
-        return None
-    return 0
+        return {0} if is_working and service.completed.now and not behaviour.exit else {WAITS}
+    if isinstance(spec.mode, Global) and not service.desired.now:
+        return {WAITS}
+    if state not in (None, UpdateState.ROLLBACK_COMPLETED):
+        return {WAITS}
+    if not outlasts or (state is UpdateState.ROLLBACK_COMPLETED and service.serving.now):
+        return {0} if is_working else {WAITS}
+    has_run = service.serving.now or service.serving.times[-1] >= start
+    if not has_run or not any(outlasts):
+        return {WAITS}
+    return {0} if all(outlasts) and is_always_restarted(spec) else {0, WAITS}
 
 
-def combined(codes: Iterable[int | None]) -> int | None:
-    """Return the exit code after all waits. The client goes on to the next service after an error."""
-    results = set(codes)
-    return None if None in results else int(1 in results)
+def is_always_restarted(spec: ServiceSpec) -> bool:
+    policy, fails = spec.task.restart or RestartPolicy(), spec.task.container.behaviour.exit != 0
+    applies = policy.condition is RestartCondition.ANY or (fails and policy.condition is RestartCondition.ON_FAILURE)
+    return applies and not policy.max_attempts

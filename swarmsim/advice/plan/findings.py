@@ -22,6 +22,7 @@ from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, ShapeGuess, de
 from swarmsim.text import Predicate, capitalize_first, format_length, join_and, shell_quote
 from .already_broken import as_dropped_task, as_repeated_failure, present_findings
 from .changes import Action
+from .client import client_findings
 from .data import data_findings
 from .flaws import flaw_findings
 from .ignored import ignored_findings
@@ -42,7 +43,8 @@ def all_findings(plan: Plan) -> list[Finding]:
     findings = (
         finding for rule in [*rules, ignored_findings, flaw_findings, present_findings] for finding in rule(plan)
     )
-    unsorted = {(each.identity, each.message): each for each in findings}.values()
+    unsorted = list({(each.identity, each.message): each for each in findings}.values())
+    unsorted += client_findings(plan, [*unsorted])
     order: list[str] = list(RULES)
     return worst_first(sorted(unsorted, key=lambda finding: order.index(finding.code)))
 
@@ -215,6 +217,7 @@ def _shrunk_clusters(plan: Plan) -> Iterator[Finding]:
             quotes = [quote(plan, replaced[0])]
         else:
             continue
+        fix += " If they have left the cluster already, deploy once with x-sim: {accept: cluster-down}."
         yield finding(plan, "error", "cluster-down", message, group, quotes, details=[why], fix=fix, subject="size")
 
 

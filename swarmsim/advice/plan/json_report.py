@@ -17,7 +17,7 @@ unreachable only while it is down.
 - `ends_on`, in each service: `new`, `old` after a rollback, `mixed` if old tasks remain, or `null` if it is unchanged.
 - `undo`: if some new tasks fail, the commands that bring the whole stack back.
 - `docker_exit_code`: the exit code of `docker stack deploy --detach=false`. It is `null` if the client may wait
-  forever, or if the code depends on timing.
+  forever, or if the code depends on timing. `docker_client` says which, in a sentence.
 - `requests`: for each `--request`, its `service`, `from`, and the requests `sent` and `lost` with the worst seed.
   `assumed_needs` has the guessed needs on which that count rests.
 - `refused`: Docker's error messages. The real client prints only the first that it meets.
@@ -30,7 +30,7 @@ unreachable only while it is down.
   A fix has `costs`, each with a `rule`, `services`, a `text` and a `basis`.
 - `shape`: unless the nodes were given, the shape that was `assumed`, `why`, and those that were `judged`.
 - `one_node`: if both shapes were judged, the other keys describe several nodes. This one then has `nodes`, `duration`,
-  `services`, `refused`, `entry_points`, `requests`, `undo` and `docker_exit_code` for one node.
+  `services`, `refused`, `entry_points`, `requests`, `undo`, `docker_exit_code` and `docker_client` for one node.
 - `one_manager`: the same for one manager with workers, if a service is tied to managers.
 - `assumptions`, `warnings`: sentences. `not_checked`: phrases.
 """
@@ -47,9 +47,10 @@ from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .assumptions import notes_on_times
+from .client import client_exit_code, describe_client
 from .report import KeyChange, Report
 from .requests import worst_requests
-from .versions import client_exit_code, end_versions, undo_commands
+from .versions import end_versions, undo_commands
 
 
 def as_json(report: Report) -> dict[str, Any]:
@@ -95,7 +96,8 @@ def _rollout(report: Report) -> dict[str, Any]:
         ],
         "requests": [_requests(report, requests) for requests in worst_requests(seen)],
         "undo": undo_commands(plan),
-        "docker_exit_code": client_exit_code(plan),
+        "docker_exit_code": client_exit_code(seen),
+        "docker_client": describe_client(seen),
     }
 
 

@@ -100,6 +100,7 @@ def finding(
         details=tuple(details),
         fixes=fixes,
         title=RULES[rule].title,
+        help=RULES[rule].help,
         harm=harm,
         subject=subject,
         basis=basis or RULES[rule].basis,

@@ -9,6 +9,7 @@ from functools import cached_property
 from swarmsim.advice.impact.ended_routes import EndedRoute, ended_routes
 from swarmsim.advice.impact.entry_points import path_impact
 from swarmsim.advice.impact.services import Impact
+from swarmsim.advice.impact.unrouted import unrouted
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.specs import ContainerBehaviour, ServiceSpec
 from swarmsim.api.values import Micros
@@ -113,7 +114,18 @@ class Plan(Comparison):
 
     def entry_impacts(self, rollout: Rollout) -> list[tuple[RequestPath, Impact]]:
         existing, entries = self._entry_points
-        return [(e, path_impact(e.steps, rollout.seen(not existing.isdisjoint(e.addresses)))) for e in entries]
+        impacts = [(e, path_impact(e.steps, rollout.seen(not existing.isdisjoint(e.addresses)))) for e in entries]
+        for index, (entry, impact) in enumerate(impacts):
+            is_undone = any(name in rollout.rolled_back for step in entry.steps for name in step.services)
+            if entry.routed_service in self.without_route and not is_undone:
+                impacts[index] = entry, replace(impact, recovers=False, ends_down=True)
+        return impacts
+
+    @cached_property
+    def without_route(self) -> set[str]:
+        """The services that Traefik is certain to skip after the deploy, although their tasks run."""
+        flaws = unrouted(self.after, self.running.other_services)
+        return {name for name, flaw in flaws if not flaw.doubt and not self.is_held_back(name)}
 
     @cached_property
     def _entry_points(self) -> tuple[set[str], list[RequestPath]]:

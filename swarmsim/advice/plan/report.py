@@ -26,6 +26,7 @@ from swarmsim.scenario.workload.unchecked import not_checked, unchecked, uncheck
 from swarmsim.text import align_table, capitalize_first, count_of, format_range, join_and, last_line, verdict_word
 from .assumptions import Assumption, assumptions, decisive, notes_on_times
 from .changes import Action
+from .client import describe_client
 from .findings import all_findings, on_all_shapes
 from .fix_check import FixCheck
 from .locations import key_path, quote
@@ -343,7 +344,10 @@ class Report:
         by_seed = {entry.name: impacts for entry, impacts in plan.entry_points_by_seed}
         for entry, impact in sorted(plan.entry_points, key=lambda pair: pair[1].rank, reverse=True):
             down = [plan.short_name(name) for name in plan.down_behind(entry)]
-            if impact and down:  # a job is meant to end, so it never counts as down
+            if impact.ends_down and entry.routed_service in plan.without_route:
+                reason = f"because {plan.short_name(entry.routed_service)} gets no route"
+                rows.append([plan.hide_variables(entry.name), describe(impact), reason])
+            elif impact and down:  # a job is meant to end, so it never counts as down
                 reason = f"because {join_and(down)} {'is' if len(set(down)) == 1 else 'are'} down"
                 if guessed := [plan.short_name(name) for name in plan.guessed_behind(entry)]:
                     reason += f" (assuming that it needs {join_and(guessed)})"
@@ -398,6 +402,7 @@ def lines(report: Report, everything: bool = False) -> list[str]:
     sections = (
         _head(report, everything),
         list(_service_lines(report, everything)),
+        paragraph(describe_client(report.for_clients)),
         _section("Entry points", report.entry_rows()[:limit]),
         _section("Requests", report.request_rows()),
         _section("Versions at the end", version_rows(report.plan)),
@@ -505,6 +510,7 @@ def _markdown_services(report: Report) -> Iterator[str]:
 
 
 def _markdown_effects(report: Report) -> Iterator[str]:
+    yield from (markdown.escape(describe_client(report.for_clients)), "")
     if rows := report.entry_rows()[:MAX_MARKDOWN_SERVICES]:
         yield from (*markdown.table([["entry point", "effect", "reason"], *rows]), "")
     if rows := report.request_rows():

@@ -46,7 +46,7 @@ from swarmsim.scenario.survival.failure_cases import time_of_jobs
 from swarmsim.scenario.workload.roles import MemberGroup
 from swarmsim.trace.events import StepAnswered, StepSent
 from swarmsim.world.cluster import Cluster
-from .client_exit import combined, exit_code_for
+from .client_exit import WAITS, Endings, endings_for
 
 _ENTRY = "plan"
 _ROLLBACK_STATES = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_PAUSED, UpdateState.ROLLBACK_COMPLETED)
@@ -128,7 +128,7 @@ class Rollout:
     old_tasks: Mapping[str, int] = field(default_factory=dict)  # service -> its tasks from before that still run
     #: The available and the desired replicas of each service that ends without some, or in an unfinished update.
     lacking: Mapping[str, tuple[int, int]] = field(default_factory=dict)
-    client_exit_code: int | None = None  # of `docker stack deploy --detach=false`; None if it is not certain
+    endings: Mapping[str, Endings] = field(default_factory=dict)  # of the wait of Docker's client for each service
 
     def seen(self, with_new_services: bool) -> dict[str, Impact]:
         """Return the impacts that clients notice. With `with_new_services`, a new service is down until it serves."""
@@ -355,7 +355,7 @@ class _FinishedDeploy:
         return available > 0 and impact.down > 0
 
     def with_failures(self, rollout: Rollout, one_offs: Sequence[str]) -> Rollout:
-        blocked, unmet, failed, exit_codes = {}, {}, {}, []
+        blocked, unmet, failed, endings = {}, {}, {}, {}
         for service in self.services:
             name = service.name
             spec, impact = self.specs[name], self.measured.get(name, Impact())
@@ -366,10 +366,10 @@ class _FinishedDeploy:
             ends_as_meant = name in one_offs and not _has_failed_task(self.history, spec, self.start)
             if not ends_as_meant and (state := _failed_state(service, impact)):
                 failed[name] = state
-            works = name not in blocked and impact.recovers and not impact.crashing
-            exit_codes.append(exit_code_for(spec, service, works))
-        exit_code = 1 if rollout.refusals else combined(exit_codes)
-        return replace(rollout, blocked=blocked, unmet=unmet, failed=failed, client_exit_code=exit_code)
+            endings[name] = endings_for(spec, service, self.start, impact.recovers and not impact.crashing)
+            if name in blocked and service.update.now not in (*UPDATE_PAUSED, UpdateState.COMPLETED):
+                endings[name] = {WAITS}
+        return replace(rollout, blocked=blocked, unmet=unmet, failed=failed, endings=endings)
 
     def with_end_states(self, rollout: Rollout) -> Rollout:
         started, lacking = [], {}

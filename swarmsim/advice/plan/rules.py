@@ -17,6 +17,7 @@ RuleName = Literal[
     "update-stuck",
     "no-start",
     "one-off-update",
+    "client-waits",
     "already-broken",
     "first-start",
     "no-route",
@@ -38,6 +39,11 @@ class Rule(NamedTuple):
     errors: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()
     basis: Basis = Basis.NOT_KNOWN  # of its findings, unless they state another
+
+    @property
+    def help(self) -> str:
+        levels = {"an error": self.errors, "a warning": self.warnings}
+        return "\n".join(f"It is {level} if {case}." for level, cases in levels.items() for case in cases)
 
 
 #: The rules of a plan. The names that `survive` also has mean the same there, and in `x-sim: accept`.
@@ -147,6 +153,14 @@ RULES: dict[RuleName, Rule] = {
         errors=("the task ends within `monitor`, and the service is rolled back",),
         warnings=("the update is paused instead", "`x-sim` does not say that the task runs for longer"),
     ),
+    "client-waits": Rule(
+        "docker stack deploy --detach=false waits forever",
+        basis=Basis.DOCKER,
+        warnings=(
+            "a one-off task has finished, or may finish before the client has watched it for `monitor`",
+            "a service lacks tasks or a job does not complete, and no other finding says why",
+        ),
+    ),
     "already-broken": Rule(
         "a service is not well before the deploy, nor after it",
         errors=("it loses its last running replica",),
@@ -209,7 +223,10 @@ RULES: dict[RuleName, Rule] = {
     "killed": Rule(
         "a container is always killed at the end of its grace period",
         basis=Basis.CATALOGUE,
-        warnings=("the last stop in every slot of a restarted service took its whole grace period",),
+        warnings=(
+            "the last stop in every slot of a restarted service took its whole grace period",
+            "the deploy raises `stop_grace_period`, but the running containers need more than their old one",
+        ),
     ),
     "manual-change": Rule(
         "the deploy undoes a manual change",

@@ -23,6 +23,8 @@ from .planner import Plan
 from .rollout import simulate, with_behaviours
 from .setup import setup_of
 
+_OLD_GRACE = "A running container keeps its old stop_grace_period. The new one counts from the next update on."
+
 
 def time_findings(plan: Plan) -> Iterator[Finding]:
     yield from _killed(plan)
@@ -59,20 +61,34 @@ def _passing(plan: Plan) -> list[str]:
 
 
 def _killed(plan: Plan) -> Iterator[Finding]:
-    for name in (name for name in plan.sent if name in plan.running.services and plan.times[name].never_stops):
-        times = plan.times[name]
+    for name in (name for name in plan.sent if name in plan.running.services):
+        times, is_replaced = plan.times[name], plan.changes[name].action is Action.REPLACED
+        is_raised = is_replaced and plan.sent[name].task.container.stop_grace > times.container.stop_grace
+        if not times.never_stops:
+            if is_raised and times.may_be_killed:
+                yield _killed_once_more(plan, name)
+            continue
         message = Predicate(
             "is always killed at the end of its", "are always killed at the end of their", "grace period"
         )
         details = [f"Docker waits for {format_range(times.stop)} whenever it stops one of the running containers."]
+        if is_raised:
+            details.append(_OLD_GRACE)
         if times.stop_source is TimeSource.MEASURED:
             details.append(f"This happened to the {count_of(times.measured_tasks('stop'), 'task')} that stopped last.")
         fix = (
             "Make the program exit on its stop signal; a shell script has to start it with `exec`. "
             "If it only needs more time, raise stop_grace_period."
         )
-        level: Level = "warning" if plan.changes[name].action is Action.REPLACED else "note"
+        level: Level = "warning" if is_replaced else "note"
         yield about(plan, name, level, "killed", message, *details, key="stop_grace_period", fix=fix)
+
+
+def _killed_once_more(plan: Plan, name: str) -> Finding:
+    grace = format_duration(plan.times[name].container.stop_grace)
+    message = Predicate("can still be", "can still be", f"killed after {grace} in this deploy")
+    fix = "Deploy while it has no work to finish."
+    return about(plan, name, "warning", "killed", message, _OLD_GRACE, key="stop_grace_period", fix=fix)
 
 
 def _stricter_checks(plan: Plan) -> Iterator[Finding]:

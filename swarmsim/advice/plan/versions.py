@@ -14,6 +14,7 @@ from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import count_of, join_and, shell_quote
 from .changes import Action
+from .client import COMMAND, client_exit_code
 from .locations import finding
 from .planner import Plan
 from .rollout import Rollout
@@ -96,34 +97,11 @@ def version_findings(plan: Plan) -> Iterator[Finding]:
     yield finding(plan, "warning", "mixed-versions", message, list(versions), (), details=details, fix=_way_back(plan))
 
 
-def client_exit_code(plan: Plan) -> int | None:
-    """Return the exit code of `docker stack deploy --detach=false`, or None if it is not certain.
-
-    The client may wait forever for a service that is failing now and stays as it is, or for a one-off task.
-    """
-    codes = {rollout.client_exit_code for rollout in plan.rollouts}
-    if not plan.refusals and any(_may_wait_forever(plan, name) for name in plan.sent):
-        return None
-    return codes.pop() if len(codes) == 1 else None
-
-
-def _may_wait_forever(plan: Plan, name: str) -> bool:
-    if plan.changes[name].action is Action.REPLACED:
-        return False
-    running = plan.running.services.get(name)
-    if running and running.state and running.state.running < running.state.desired:
-        return True
-    return roles(plan.after)[name].role is WorkloadRole.JOB and not ServiceFacts(plan.after, name).is_job
-
-
 def what_a_pipeline_sees(plan: Plan, name: str) -> tuple[list[str], Fix | None]:
-    """Say how Docker's client ends although the service's new tasks fail, and which command shows a hidden failure."""
-    command, code = "docker stack deploy --detach=false", client_exit_code(plan)
-    if code is None:
+    """Say so if Docker's client hides that the service's new tasks fail, and give a command that shows it."""
+    if client_exit_code(plan) != 0:
         return [], None
-    if code != 0:
-        return [f"{command} exits with {code}."], None
-    sentence = f"{command} still exits with 0, so a pipeline does not notice."
+    sentence = f"{COMMAND} still exits with 0, so a pipeline does not notice."
     if all(name in rollout.rolled_back for rollout in plan.rollouts):
         check = f"docker service inspect --format {shell_quote('{{.UpdateStatus.State}}')} {shell_quote(name)}"
         text = "After the deploy, fail the pipeline if this prints rollback_completed:"

@@ -118,7 +118,7 @@ def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[F
 
 def _two_writers(plan: Plan) -> Iterator[Finding]:
     overlaps = [overlap for rollout in plan.rollouts for overlap in rollout.overlaps]
-    longest = {overlap.service: overlap for overlap in sorted(overlaps, key=lambda overlap: overlap.length)}
+    longest = {overlap.service: overlap for overlap in sorted(overlaps, key=_rank)}
     for name in plan.with_action(Action.REPLACED, Action.UPDATED):
         new, role, overlap = ServiceFacts(plan.after, name), roles(plan.after)[name], longest.get(name)
         # The old container writes only to what it has mounted itself.
@@ -132,6 +132,11 @@ def _two_writers(plan: Plan) -> Iterator[Finding]:
             continue  # `_second_copy` reports it
         data = describe_sources(plan, list(map(label_of, mounts)))
         yield _describe(plan, new, WriterRisk(cause, role), overlap, data)
+
+
+def _rank(overlap: TwoWriters) -> tuple[bool, int]:
+    """Replicas come before the tasks of one slot, because they still overlap after the update."""
+    return _are_replicas(overlap), overlap.length
 
 
 def _are_replicas(overlap: TwoWriters | None) -> bool:

@@ -14,6 +14,7 @@ from .blocks import all_groups, as_finding
 from .findings import Symptom
 from .report import Report
 from .trial import SymptomKey
+from .wordings import WORDINGS
 
 
 def sarif(report: Report) -> dict[str, Any]:
@@ -42,4 +43,4 @@ def _result(report: Report, symptom: Symptom) -> Finding:
     where = next((fix.where for fix in fixes if fix.where and fix.service == service), None)
     where = where or origin.locate(stack, ("services", stack.short_name(service)))
     finding = as_finding(report, [symptom], everything=True)
-    return replace(finding, excerpts=(Excerpt(where.file, where.line, ""),))
+    return replace(finding, help=WORDINGS[symptom.problem.cause].help, excerpts=(Excerpt(where.file, where.line, ""),))

@@ -286,6 +286,8 @@ class _SchemaChecker:
             return "move it up to the service, beside `image`"
         if key.startswith("x-") and rule.extensions is not None:
             return f'write version: "3.{rule.extensions}" or later, or remove the version'
+        if key == "host_ip" and "ports" in path:
+            return "docker stack does not support it; if you remove it, the port is open on every address of every node"
         if re.match(r"\w+ [{\[]", key):  # such as `deploy {replicas`
             return f"a colon is missing after {key.partition(' ')[0]}"
         if ":" in key and key.partition(":")[0] in rule.keys:

@@ -152,6 +152,11 @@ class ContainerTimes:
         return self._behaviour.stop == NEVER
 
     @property
+    def may_be_killed(self) -> bool:
+        """Whether a given or measured stop can take longer than the grace period."""
+        return self.stop_source is not TimeSource.ASSUMED and max(self._behaviour.stop) > self.container.stop_grace
+
+    @property
     def has_own_grace_period(self) -> bool:
         """Whether the grace period was set. `docker service inspect` fills in the default, so that does not count."""
         return self.container.stop_grace != DEFAULT_STOP_GRACE
@@ -170,10 +175,13 @@ class ContainerTimes:
             is_healthy = first_verdict(check, min(self._behaviour.health or self._behaviour.listen)).health
             state = "healthy" if is_healthy is Health.HEALTHY else "unhealthy"
         stop = "killed after" if min(self._behaviour.stop) > self.container.stop_grace else "stops in"
+        source = self._describe_source(self.stop_source, "stop")
+        if stop == "killed after" and self.stop_source is TimeSource.GIVEN:
+            source = "its grace period"
         state += " within" if self.is_start_a_bound else " after"
         return [
             f"{state} {format_range(self.start)} ({self._describe_source(self.start_source, 'start')})",
-            f"{stop} {format_range(self.stop)} ({self._describe_source(self.stop_source, 'stop')})",
+            f"{stop} {format_range(self.stop)} ({source})",
         ]
 
     def _describe_source(self, source: TimeSource, key: str) -> str:

@@ -2,6 +2,8 @@
 
 from dataclasses import replace
 
+import pytest
+
 from swarmsim.advice.findings import markdown, sarif, text
 from swarmsim.advice.findings.finding import Finding, Fix
 from swarmsim.blocks import Excerpt
@@ -55,7 +57,8 @@ def test_markdown_has_diffs_folds_notes_and_fits_into_a_comment():
     assert len(long) < 50_000 and "no room for" in long
 
 
-def test_a_sarif_result_without_an_excerpt_gets_the_default_location():
+def test_a_sarif_result_without_an_excerpt_gets_the_default_location(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
     (run,) = sarif.log("swarmsim plan", [ERROR, replace(ERROR, excerpts=())], Excerpt("a.yml", 0, ""))["runs"]
     places = [result["locations"][0]["physicalLocation"] for result in run["results"]]
     assert [(p["artifactLocation"]["uri"], p["region"]["startLine"]) for p in places] == [
@@ -63,6 +66,25 @@ def test_a_sarif_result_without_an_excerpt_gets_the_default_location():
         ("a.yml", 1),
     ]
     assert [rule["id"] for rule in run["tool"]["driver"]["rules"]] == ["pinned"]
+
+
+@pytest.mark.parametrize(("has_git", "uri"), [(True, "deploy/shop.yml"), (False, "shop.yml")])
+def test_a_sarif_path_starts_at_the_root_of_the_repository(tmp_path, monkeypatch, has_git, uri):
+    (tmp_path / "deploy").mkdir()
+    (tmp_path / (".git" if has_git else "other")).mkdir()
+    monkeypatch.chdir(tmp_path / "deploy")
+
+    (run,) = sarif.log("swarmsim plan", [ERROR], Excerpt("a.yml", 0, ""))["runs"]
+
+    assert run["results"][0]["locations"][0]["physicalLocation"]["artifactLocation"]["uri"] == uri
+
+
+def test_a_shared_sarif_result_has_the_worst_level_and_is_new_if_one_finding_is():
+    findings = [replace(ERROR, level="note", baseline="unchanged"), replace(ERROR, services=("b",), baseline="new")]
+
+    (result,) = sarif.log("swarmsim survive", findings, Excerpt("a.yml", 0, ""))["runs"][0]["results"]
+
+    assert (result["level"], result["baselineState"]) == ("error", "new")
 
 
 def test_sarif_doubles_the_braces_in_a_message():

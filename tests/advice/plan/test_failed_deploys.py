@@ -118,14 +118,14 @@ def test_no_exit_code_is_promised_if_the_client_waits_for_a_new_service_forever(
     planned = plan({"back": service("back:1")}, {"back": service("back:2", NEVER_HEALTHY), "other": other})
 
     assert planned.data["docker_exit_code"] is None
-    assert "--detach" not in planned.text
+    assert "waits forever for other" in planned.data["docker_client"]
 
 
 def test_a_slow_start_that_passes_the_health_check_is_no_failure(plan: PlanChange) -> None:
     planned = release(plan, {"listen": "5s"})
 
     assert (planned.code, planned.data["docker_exit_code"], endings(planned)["back"]) == (0, 0, "new")
-    assert "--detach" not in planned.text
+    assert "does not notice" not in planned.text
 
 
 def test_a_refusal_fails_the_client(plan: PlanChange) -> None:

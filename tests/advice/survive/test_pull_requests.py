@@ -115,7 +115,8 @@ def test_sarif_puts_a_finding_on_the_line_to_change(survive: Survive) -> None:
     (run,) = json.loads(Path("out.sarif").read_text())["runs"]
     (result,) = run["results"]
     assert (result["ruleId"], result["level"]) == (run["tool"]["driver"]["rules"][0]["id"], "warning")
-    where = {"artifactLocation": {"uri": "my%20stack.yml"}, "region": {"startLine": 6}}
+    region = {"startLine": 6, "startColumn": 1, "endLine": 6, "endColumn": len(lines[5]) + 1}
+    where = {"artifactLocation": {"uri": "my%20stack.yml"}, "region": region}
     assert result["locations"] == [{"physicalLocation": where}]
 
 
@@ -128,6 +129,18 @@ def test_services_with_the_same_finding_share_one_block(survive: Survive) -> Non
 
     assert len(out.findings) > 30 and len(out.headlines) <= 10
     assert "the worst 10 of 16 services" in out.text
+
+
+def test_services_that_share_a_line_are_one_sarif_result(survive: Survive) -> None:
+    Path("a.yml").write_text("x-app: &app {image: app, deploy: {replicas: 1}}\nservices: {web: *app, api: *app}\n")
+
+    survive("a.yml", "--managers 1 --workers 2 --failure update --sarif out.sarif")
+
+    (run,) = json.loads(Path("out.sarif").read_text())["runs"]
+    rules = run["tool"]["driver"]["rules"]
+    assert [result["ruleId"] for result in run["results"]] == [rule["id"] for rule in rules] != []
+    assert all(name in result["message"]["text"] for result in run["results"] for name in ("web", "api"))
+    assert all(rule["fullDescription"]["text"] and rule["help"]["text"] for rule in rules)
 
 
 @pytest.mark.usefixtures("without_fixes")

@@ -120,7 +120,8 @@ def test_a_service_that_is_meant_to_end_is_not_down(ask: Ask, policy: Any) -> No
 
     ran = plan(ask, services, LIMIT)
 
-    assert (ran.code, ran.data["findings"]) == (0, [])
+    assert (ran.code, [each["rule"] for each in ran.data["findings"]]) == (0, ["client-waits"])
+    assert "forever for tidy" in ran.data["docker_client"]
 
 
 def test_a_sick_service_of_another_stack_does_not_fail_the_plan(ask: Ask) -> None:
