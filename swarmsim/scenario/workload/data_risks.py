@@ -281,7 +281,9 @@ def _other_files(folder: Folder, mount: Mount, path: str, old: DataLayout, new: 
     elif not new.is_program_certain:
         doubt = _CONFIGURED.format(new.rule)
     files = files_at(mount, mount.target)
-    moved = next((other for other in new.container.mounts if files & files_at(other, other.target)), None)
+    # A second mount of the same files that was there before is not where they have moved.
+    kept = [m for m in old.container.mounts if m.target != mount.target and not _is_configured_with(m, folder, new)]
+    moved = next((m for m in new.container.mounts if files & files_at(m, m.target) and m not in kept), None)
     inner = (other for other in new.container.mounts if other is not replacement and is_within(other.target, [path]))
     narrowed = next((other for other in inner if files_at(mount, other.target) & files_at(other, other.target)), None)
     before, after = old.program_folder(folder), new.program_folder(folder)

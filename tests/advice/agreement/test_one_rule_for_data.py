@@ -90,6 +90,11 @@ CHANGES: dict[str, tuple[Any, ...]] = {
     ),
     "wider": (pinned("wiki:1", "/srv/wiki/pages:/data/pages"), pinned("wiki:1", "/srv/wiki:/data"), ""),
     "narrower": (pinned("wiki:1", "/srv/wiki:/data"), pinned("wiki:1", "/srv/wiki/pages:/data/pages"), "mounts only"),
+    "one of two mounts of a volume": (
+        pinned("wiki:1", "one:/data", "one:/data/db"),
+        pinned("wiki:1", "one:/data/db"),
+        "no longer mounted",
+    ),
     "other host name": (
         pinned("rabbitmq:3", f"one:{MQ}", hostname="a"),
         pinned("rabbitmq:3", f"one:{MQ}", hostname="b"),
