@@ -7,10 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from swarmsim.api.specs import FailureAction, RestartCondition
+from swarmsim.api.specs import FailureAction
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureGroup, FailureKind, kind_of
+from swarmsim.scenario.workload.entry_points import routes_of
 from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
 from swarmsim.scenario.workload.roles import roles
 from .trial import ServiceProblem
@@ -65,10 +66,7 @@ def _about_restarts(facts: ServiceFacts, kind: FailureKind) -> str:
     if kind.fails_new_tasks and has_no_choice:
         return _NO_OTHER_NODE
     role = roles(facts.scenario)[facts.name]
-    is_server = role.store or role.declared or role.may_run_twice or facts.has_ports
-    if facts.restart.condition is RestartCondition.NONE and not is_server:
-        return _ONE_OFF
-    return ""
+    return "" if role.is_server or role.store or any(routes_of(facts.spec)) else _ONE_OFF
 
 
 def _about_room(cause: Cause, facts: ServiceFacts, kind: FailureKind) -> str:

@@ -12,8 +12,10 @@ from dataclasses import dataclass, field, replace
 
 from swarmsim.advice.plan.comparison import Options
 from swarmsim.api.behaviour import all_dependencies
-from swarmsim.scenario.compose.findings import Cause
+from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.survival.failure_cases import kind_of
+from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.roles import roles
 from .bench import LACK_OF_ROOM, LATENT, Bench
 from .findings import Survey, Symptom
 from .fixes import Candidate, proposals
@@ -85,6 +87,9 @@ class OverrideSearch:
             self._withhold_unsafe()
             self.latest = self.bench.survey(self.applied, None)
             self._improve(THOROUGH_ROUNDS, everything=True)
+        if partial := [fix for fix in self.applied if fix.pins and self._leaves_a_writer_free(fix.service)]:
+            self.applied = [fix for fix in self.applied if fix not in partial]
+            self.latest = self.bench.survey(self.applied, None)
         if self.latest.ready_after is None:
             return Repair(written=self.applied)
         accepted = self._to_accept()
@@ -98,6 +103,15 @@ class OverrideSearch:
             accepted=accepted,
             deploy=describe_deploy(self.bench.plan(self.applied, Options().seeds)),
         )
+
+    def _leaves_a_writer_free(self, service: str) -> bool:
+        """Return whether another service can still take the same data elsewhere, so that a pin has only costs."""
+        scenario = self.latest.scenario
+        users = (each for each in ServiceFacts(scenario, service).data_group if each.name != service)
+        writers = (
+            each for each in users if each.data_sources and roles(scenario)[each.name].role is not WorkloadRole.JOB
+        )
+        return any(not (each.is_confined or each.accepts(Cause.EMPTY_VOLUME)) for each in writers)
 
     def _to_accept(self) -> list[SymptomKey]:
         """Return the trade-offs of the applied fixes, which the override marks as accepted.
@@ -114,7 +128,7 @@ class OverrideSearch:
             is_side_effect = previous is None and cause not in LATENT
             failed_before = previous is not None and previous.is_error
             newly_fails = symptom.fails and not failed_before and cause is not Cause.EMPTY_VOLUME
-            if key in self._trade_offs and (is_side_effect or newly_fails):
+            if key in self._trade_offs and (is_side_effect or newly_fails) and cause is not Cause.TWO_WRITERS:
                 keys.append(key)
         # Naming a service in the override just to accept a finding must not change that service.
         keys = [key for key in keys if key[1] not in self.bench.merged or self._applied_to(key[1])]

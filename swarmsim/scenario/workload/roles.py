@@ -14,7 +14,7 @@ catalogue, and only add evidence: a service that matches no rule is `unknown`.
   replaces the server is a store only if its data folder is mounted.
 - `member`: three or more services of one image that name each other; the replicas or numbered services of a clustered
   store or of Redis Sentinel; a primary and its standbys with automatic failover (Patroni, repmgr, three sentinels).
-- `job`: its mode; a name such as `migrate` with a restart policy that lets it end; `replicas: 0` with
+- `job`: its mode; a name or last command such as `migrate` with a restart policy that lets it end; `replicas: 0` with
   `condition: none`; or a name such as `db-init` with the image of another store and no volume, port or client.
 """
 
@@ -135,7 +135,9 @@ _CLIENT_MODE = re.compile(r"vault (vault )?(agent|proxy)\b|prometheus .*--(agent
 _ONLY_FORWARDS = re.compile(r"(?<!\S)node\.roles=(\[ ?\])?(?!\S)")
 _SETUP_NAME = re.compile(r"(init|setup)[-_.].+|.+[-_.](init|setup)")
 _ONE_OFF = _any_of(r"migrat\w+, init, setup, seed(er)?, bootstrap, chown, collectstatic, createbuckets?")
-_ONE_OFF_COMMAND = re.compile(r"(?<![\w-])(migrate|chown|collectstatic|db:(seed|setup|prepare)|upgrade head)(?![\w-])")
+_ONE_OFF_COMMAND = re.compile(
+    r"(?<![\w-])(migrate|migration:run|chown|collectstatic|db:(seed|setup|prepare)|db upgrade|upgrade head)(?![\w/-])"
+)
 _LONG_RUNNING = _any_of("api, service, server, ui, web, worker, node")
 _SCHEDULER = _any_of(
     r"(celery)?beat, \w*crond?, crontab, cronjobs?, supercronic, \w*scheduler, schedule (run|work), clock(work)?, "
@@ -190,8 +192,9 @@ class ServiceRole(NamedTuple):
     runs_alone: bool = False  # for a singleton: it has no standby on purpose
     only_overlaps: bool = False  # for a stateless service: two containers are known to be safe only during an update
     keeps_data: bool = False  # a new version may convert data, so that the old version can no longer read it
-    seems_to_end: bool = False  # its name suggests a one-off task, whatever its restart policy
+    seems_to_end: bool = False  # its name or command suggests a one-off task, whatever its restart policy
     keeps_running: bool = False  # it is known to be no one-off task
+    is_server: bool = False  # it declares a role other than `job`, runs a known server, or has a port or route
     is_standby: bool = False  # a store that copies from another service, outside a cluster
 
     @property
@@ -253,6 +256,7 @@ class _Evidence(ServiceFacts):
             may_replicate=bool(self.store and (self.has_peers or _STANDBY.search(f"{self.short_name} {self.command}"))),
             seems_to_end=self.seems_to_end and not members,
             keeps_running=self.keeps_running,
+            is_server=self.declared not in (None, WorkloadRole.JOB) or self._runs_known_server or self._serves,
             # A declared singleton runs alone on purpose. Other roles ignore this field.
             runs_alone=bool(self.declared or (must_be_single and not self._serves)),
         )
@@ -359,6 +363,10 @@ class _Evidence(ServiceFacts):
             return True
         if (self._serves and self.port_is_proof) or (self._asks_for_every_restart and self.has_sign_of_a_server):
             return True
+        return self._runs_known_server
+
+    @property
+    def _runs_known_server(self) -> bool:
         is_known = self._store_of_image or self.known.repository or self.embeds_database
         is_known = is_known or _SERVER_IMAGE.fullmatch(self.image)
         return bool((is_known and self._runs_own_server) or _SERVER_PROGRAM.match(self.command))
@@ -421,23 +429,32 @@ class _Evidence(ServiceFacts):
             return "started by hand, and never restarted"
         if self.container.behaviour.run is not None:
             return "it exits by itself"
-        match = _ONE_OFF.search(self.short_name)
-        if self.replicas != 1 or self.has_healthcheck or _LONG_RUNNING.search(self.short_name):
+        match = self._one_off_name
+        if self.replicas != 1 or self.has_healthcheck:
             return ""
         is_setup_job = match and self.command and re.search("init|setup|migrat", match[0])
         # A store or cluster member with a one-off name is a job only if the name suggests setup and it has a command.
         if match and (self.store or self.is_clustered) and not is_setup_job:
             return ""  # the seed node of a cluster
-        if not match and not re.search("&|;", self.command):  # `migrate && serve` keeps running
-            match = _ONE_OFF_COMMAND.search(self.command)
+        match = match or self._one_off_command
         return f"`{match[0]}`, and not restarted when it ends" if match else ""
 
     @property
+    def _one_off_name(self) -> re.Match[str] | None:
+        return None if _LONG_RUNNING.search(self.short_name) else _ONE_OFF.search(self.short_name)
+
+    @property
+    def _one_off_command(self) -> re.Match[str] | None:
+        """Only the last command counts, because `migrate && serve` keeps running."""
+        last = re.split(r"[&;|]|(?<!\\)\n", self.command.strip())[-1]
+        return None if _SERVER_COMMAND.search(self.command) else _ONE_OFF_COMMAND.search(last)
+
+    @property
     def seems_to_end(self) -> bool:
-        """True if it is named like a one-off task. That is too weak for the role `job`, which is not judged."""
+        """True if it looks like a one-off task. That alone is too weak for the role `job`, which is not judged."""
         if self.declared or self._serves or self.has_healthcheck:
             return self.declared is WorkloadRole.JOB
-        return bool(_ONE_OFF.search(self.short_name)) and not (_LONG_RUNNING.search(self.short_name) or self.store)
+        return bool(self._one_off_name or self._one_off_command) and not self.store
 
     @property
     def _serves(self) -> bool:

@@ -260,7 +260,9 @@ def test_what_happens_only_with_one_manager_is_named_but_does_not_fail(plan: Pla
 
 
 def test_a_warning_that_is_an_error_on_other_nodes_is_not_repeated(survive: Survive) -> None:
-    out = survive({"web": {"deploy": {"restart_policy": {"max_attempts": 3}}}}, "--failure fail-tasks")
+    out = survive(
+        {"web": {"ports": ["80:80"], "deploy": {"restart_policy": {"max_attempts": 3}}}}, "--failure fail-tasks"
+    )
 
     assert out.findings["restart-policy", "web"]["tried_on"] == {"one node": "warning", SIX: "error"}
     assert out.text.count("does not come back") == 1

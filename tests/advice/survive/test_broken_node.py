@@ -110,7 +110,9 @@ def test_a_cluster_loses_only_one_member(survive: Survive) -> None:
 
 
 def test_a_service_that_exits_with_its_database_is_still_judged(survive: Survive) -> None:
-    out = survive({"db": {}, "mail": mail(max_attempts=1)["mail"] | {"x-sim": {"needs": "db"}}}, BROKEN)
+    out = survive(
+        {"db": {}, "mail": mail(max_attempts=1)["mail"] | {"x-sim": {"needs": "db", "role": "stateless"}}}, BROKEN
+    )
 
     assert (out.code, list(out.findings)) == (1, [GIVES_UP])
 

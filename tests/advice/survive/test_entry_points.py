@@ -229,6 +229,7 @@ def test_a_clean_exit_is_tried_under_on_failure(keys: dict[str, Any], is_written
 def test_unavailable_shared_storage_takes_all_replicas_down(survive: Survive) -> None:
     files = {"volumes": ["nfs:/data:ro"], "deploy": {"replicas": 2}}
     gives_up = CHECK | {"volumes": ["nfs:/data"], "deploy": {"restart_policy": {"max_attempts": 3}}}
+    gives_up["x-sim"] = {"role": "stateful"}
 
     site = env(FILES_URL="http://files") | {"ports": ["80:80"]}
 

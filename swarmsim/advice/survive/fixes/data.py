@@ -148,7 +148,12 @@ def _pin(fixer: ServiceFixer, trade_off: str, introduces: tuple[Cause, ...] = ()
             confirm = confirm or f"one node has {join_and(volumes, 4)}"
     fix = fixer.set_key("deploy.placement.constraints", constraints, trade_off, introduces)
     fix = replace(fix, change=f"constraints: [{', '.join(constraints)}]", label=label, owner=_owner(fixer, volumes))
-    if current.is_single_writer:  # on one node, start-first would put two writers on the volume
+    # On one node, start-first puts two writers on the volume. That is nothing new if another service writes it too.
+    has_other_writer = any(set(other.data_sources) & set(current.data_sources) for other in current.neighbours)
+    if has_other_writer and current.starts_first and not fixer.role.needs_one_writer:
+        trade_off += "; in an update, its old and new container write the same files"
+        fix = replace(fix, trade_off=trade_off, introduces=(*introduces, Cause.TWO_WRITERS))
+    elif current.is_single_writer:
         for order in fixer.use_stop_first():
             fix = replace(fix.together_with(order), trade_off=f"{trade_off}; updates stop it first")
             confirm = confirm or ("" if fixer.role.needs_one_writer else _ONE_WRITER)
