@@ -42,6 +42,7 @@ class KnownImage(NamedTuple):
     folder: str = ""  # `{major}` stands for the major version
     #: The folder that the image declares with VOLUME. It gets an anonymous volume, even inside another mount.
     volume: str = ""
+    refused_mount: str = ""  # its entry script exits if this is a mount, while the data folder is `folder` and empty
     settings: Sequence[str] = ()  # the flags and variables that move the folder; the first that is set wins
     is_named_by_host: bool = False
     also: Sequence[Mapping[str, Any]] = ()  # `folder`, `volume` and `settings` of further folders that it needs

@@ -101,7 +101,10 @@ def _data() -> Iterator[str]:
     headings = ("image", "data folder", "declared volume", "moved by", "keeps data", "checked")
     yield table(headings, map(_image_row, catalogue()))
     yield "## Upgrade policies"
-    yield "A policy says which versions can open a program's data. Downgrades of a store are at least a warning."
+    yield (
+        "A policy says which versions can open a program's data. Downgrades of a store are at least a warning, and an "
+        "error if its makers rule them out, as for an earlier release series of MySQL or MongoDB."
+    )
     yield table(("policy", "meaning", "programs"), ((f"`{k}`", text, _programs(k)) for k, text in _POLICIES.items()))
     yield "These variables, given as patterns, have no effect once the data folder is filled:"
     variables = {(row.program, _codes(row.first_start)): None for row in catalogue() if row.first_start}
@@ -127,6 +130,8 @@ def _image_row(image: KnownImage) -> tuple[str, ...]:
     name = f"`{image.repository}`" + (f" from version {image.since}" if image.since else "")
     parts = [image, *(KnownImage(**keys) for keys in image.also)]
     folders = _codes(part.folder.format(major="MAJOR") for part in parts)
+    if image.refused_mount:
+        folders += f"; while that is empty, it does not start with a mount at `{image.refused_mount}`"
     settings = _codes(each for part in parts for each in part.settings)
     settings += ", and the host name" * image.is_named_by_host
     return name, folders, _codes(part.volume for part in parts), settings, _KEEPS[image.role], _checked(image)

@@ -11,9 +11,11 @@ from functools import partial
 
 from swarmsim.advice.findings.finding import Basis, Finding, Level
 from swarmsim.api.specs import is_within
+from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.workload.data_layout import DataLayout, data_layout
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind, advice, data_risks, masked_reason
 from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.images import refusing_row
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import data_mounts, files_at, mount_at, share_files
 from swarmsim.scenario.workload.versions import VersionRisk, minds_version, version_risk
@@ -119,6 +121,8 @@ def later_losses(plan: Plan, old: ServiceFacts, new: ServiceFacts, accepted: Seq
     risk = next((risk for risk in data_risks(after, after) if risk.is_certain), None)
     if risk is None or after.program is None or not new.data_mounts:
         return
+    if refusing_row(new.container) and not new.accepts(Cause.NO_START):
+        return  # it does not even start
     why = f"{capitalize_first(masked_reason(risk, plan.hide_variables))}."
     level: Level = "warning"
     if risk.kind.ends_with_container:

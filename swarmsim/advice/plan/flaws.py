@@ -11,10 +11,18 @@ from swarmsim.api.specs import ContainerSpec
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.workload.entry_points import addresses_in
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.flaws import Flaw, blocks_its_updates, database_copies, moving_port, second_instance
+from swarmsim.scenario.workload.flaws import (
+    Flaw,
+    blocks_its_updates,
+    database_copies,
+    moving_port,
+    refused_start,
+    second_instance,
+)
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import Predicate, capitalize_first
 from .changes import Action
+from .data_use import other_version
 from .locations import ORDER, about, suggest
 from .planner import Plan
 from .rules import RuleName
@@ -33,6 +41,7 @@ def flaw_findings(plan: Plan) -> Iterator[Finding]:
             if not gets_second_replica(plan, new):  # which has a finding of its own
                 rule: RuleName = "split-data" if cause is Cause.SPLIT_DATA else "two-writers"
                 yield _finding(plan, rule, name, copies, "deploy.replicas" if new.replicas else "deploy.mode")
+        yield from _refusal(plan, new)
         did_so = name in plan.running.services and blocks_its_updates(ServiceFacts(plan.before, name))
         if blocks_its_updates(new) and not did_so and not plan.why_blocked(name):
             yield _later_updates(plan, new)
@@ -45,6 +54,15 @@ def flaw_findings(plan: Plan) -> Iterator[Finding]:
             yield _finding(plan, "two-instances", name, flaw, ORDER, fix)
         if flaw := moving_port(new, leaves_its_node=any(plan.excluded_nodes(name))):
             yield _finding(plan, "port-moves", name, flaw, "ports", level="warning")
+
+
+def _refusal(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
+    """Report a mount that the image refuses, unless the version already keeps the service from starting."""
+    old = ServiceFacts(plan.before, new.name) if new.name in plan.running.services else None
+    if new.size and (flaw := refused_start(new.container, old.container if old else None)):
+        version = other_version(plan, old, new) if old else None
+        if version is None or version.level != "error":
+            yield _finding(plan, "no-start", new.name, flaw, "volumes")
 
 
 def _only_waits(container: ContainerSpec) -> bool:

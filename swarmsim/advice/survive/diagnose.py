@@ -48,6 +48,7 @@ from swarmsim.scenario.workload.flaws import (
     Flaw,
     database_copies,
     doubt_about_instances,
+    refused_start,
     second_instance,
 )
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
@@ -81,7 +82,7 @@ def diagnose(result: Result, failure: str, impacts: dict[str, Impact], within: M
     data = [*data_problems(result.scenario, result.history, failure), *diagnosis.two_writers()]
     problems = [*diagnosis.services(), *diagnosis.clusters(), *diagnosis.zone_risks(), *data]
     problems += [*diagnosis.killed(), *diagnosis.flaws(), *diagnosis.moved_ports(), *diagnosis.quorum()]
-    problems += [*diagnosis.slow_stops(), *diagnosis.rollbacks(), *diagnosis.manager_risks()]
+    problems += [*diagnosis.slow_stops(), *diagnosis.rollbacks(), *diagnosis.manager_risks(), *diagnosis.refusals()]
     if diagnosis.kind.fails_new_tasks:
         problems = list(_due_to_the_broken_node(problems, impacts))
     if not failure:
@@ -513,6 +514,12 @@ class _Diagnosis:
                 effect = f"can have two writers for about {(grace - OLD_TASK_TIMEOUT) // SECOND} s"
                 risk = WriterRisk(WriterCause.LONG_GRACE, role)
                 yield _from_writers(risk, name, effect, (), detail=detail, subject="slow-stop")
+
+    def refusals(self) -> Iterator[ServiceProblem]:
+        """Yield the databases that the deploy cannot start. Their simulated containers run all the same."""
+        for facts in () if self.failure else (ServiceFacts(self.scenario, name) for name in self.scenario.services):
+            if facts.size and (flaw := refused_start(facts.container)):
+                yield _from_flaw(Cause.NO_START, facts.name, flaw)._replace(subject="refused", keys="volumes")
 
     def flaws(self) -> Iterator[ServiceProblem]:
         """Yield the problems that the file itself shows. They are reported with the update, as `plan` does."""

@@ -244,7 +244,7 @@ def _detail_as_sentence(report: Report, symptom: Symptom, detail: str) -> str:
         return sentence(detail)
     if not detail:
         return ""
-    if is_timed(cause) and not symptom.impact.stuck:
+    if is_timed(cause) and not (symptom.impact.stuck or symptom.problem.subject == "refused"):
         return f"State at the end: {detail}."
     return sentence(detail)
 

@@ -81,7 +81,7 @@ class ServiceProblem(NamedTuple):
             return Basis.NOT_KNOWN  # it says "may"
         if self.risk is not None:
             return Basis.DOCKER if self.risk.kind is RiskKind.ANONYMOUS else Basis.CATALOGUE
-        if self.cause in _FROM_CATALOGUE or self.subject == "major-version":
+        if self.cause in _FROM_CATALOGUE or self.subject in ("major-version", "refused"):
             return Basis.CATALOGUE
         # Of the others, those that no run has to show have no weight.
         is_seen = self.weight or self.cause in (Cause.EMPTY_VOLUME, Cause.QUORUM_LOST, Cause.ROLLED_BACK)

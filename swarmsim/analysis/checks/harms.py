@@ -11,6 +11,7 @@ from swarmsim.api.values import Micros
 class HarmKind(Enum):
     """The value is the kind of the violation."""
 
+    NO_START = "no-start"
     TWO_WRITERS = "two-writers"
     SPLIT_DATA = "split-data"
     NO_DATA = "started-without-data"

@@ -6,15 +6,16 @@ from collections.abc import Iterator
 from copy import copy
 from dataclasses import replace
 
+from swarmsim.api.specs import ContainerSpec
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.data_layout import data_layout
 from swarmsim.scenario.workload.data_risks import data_risks
 from swarmsim.scenario.workload.facts import ServiceFacts, versions
-from swarmsim.scenario.workload.flaws import database_copies
+from swarmsim.scenario.workload.flaws import database_copies, refused_start
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.writers import WriterRisk, cause_of_overlap, needs_single_writer
-from swarmsim.text import format_length, join_and
+from swarmsim.text import capitalize_first, format_length, join_and
 from swarmsim.trace.events import ContainerStarted, ServiceChanged
 from ..checks.harms import Harm, HarmKind
 from ..history.writers import two_writers
@@ -25,6 +26,7 @@ from ..report.lost_data import harmful_starts
 def data_harms(result: FinishedRun) -> Iterator[Harm]:
     services = result.history.services.by_name
     defining = {name: version for version in versions(result.scenario) for name in version.services if name in services}
+    yield from _refused_starts(result)
     yield from _two_writers(result, defining)
     for name, version in defining.items():
         yield from _separate_databases(result, version, name)
@@ -35,6 +37,18 @@ def data_harms(result: FinishedRun) -> Iterator[Harm]:
 def is_accepted_in_stack(harm: Harm, scenario: Scenario) -> bool:
     services = (ServiceFacts(each, harm.service) for each in versions(scenario) if harm.service in each.services)
     return any(facts.accepts(Cause(cause)) for facts in services for cause in harm.causes)
+
+
+def _refused_starts(result: FinishedRun) -> Iterator[Harm]:
+    """Report the simulated containers that the real image would have refused to start."""
+    previous: dict[str, ContainerSpec] = {}
+    specs = result.container_specs
+    for start in (start for start in result.trace.of(ContainerStarted) if start.event.task in specs):
+        name, container = start.event.service, specs[start.event.task]
+        if flaw := refused_start(container, previous.get(name)):
+            fact = f"{name} {flaw.effect}: {flaw.reason}. {capitalize_first(flaw.advice)}"
+            yield Harm(HarmKind.NO_START, name, fact, start.at, (Cause.NO_START,))
+        previous[name] = container
 
 
 def _starts_without_data(result: FinishedRun) -> list[Harm]:

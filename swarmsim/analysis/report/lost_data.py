@@ -78,10 +78,13 @@ def find_missing_data(result: RunResult) -> list[MissingData]:
 
 def data_outside_volumes(result: RunResult) -> dict[str, str]:
     """Return, by the name of each task that has local storage, why its data is certainly not there."""
+    from swarmsim.scenario.workload.images import refusing_row
+
     specs, names = result.container_specs, {name for name, _ in result.history.data.locations}
     judge = _Judge(result.scenario, specs)
     last = {r.event.name: r.event for r in result.trace.of(ContainerStarted) if r.event.task in specs}
-    risks = ((name, risk) for name, start in last.items() if name in names for risk in judge.risks(start, start))
+    last = {name: start for name, start in last.items() if name in names and not refusing_row(specs[start.task])}
+    risks = ((name, risk) for name, start in last.items() for risk in judge.risks(start, start))
     return {name: risk.reason for name, risk in risks if risk.is_certain and risk.kind in ("no-volume", "anonymous")}
 
 

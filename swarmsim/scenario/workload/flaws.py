@@ -8,13 +8,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from swarmsim.api.specs import PublishMode, UpdateOrder
+from swarmsim.api.specs import ContainerSpec, PublishMode, UpdateOrder
 from swarmsim.text import Predicate
 from ..compose.findings import Cause, WorkloadRole
 from .data_risks import ONE_PINNED_REPLICA
 from .dependencies import dependencies
 from .facts import ServiceFacts, doubt_about_nodes
+from .images import program_folder, refusing_row
 from .roles import ServiceRole, roles
+from .storage import files_at, mount_at
 
 PORT_REASON = "clients of the old address are not served until somebody changes DNS or a floating address"
 PORT_ADVICE = "pin it to the node that its clients use, let a floating address follow it, or use mode: ingress"
@@ -46,6 +48,21 @@ def second_instance(facts: ServiceFacts) -> Flaw | None:
     reason = "with start-first, the new container starts while the old one still works"
     predicate = Predicate("runs", "run", "twice in an update")
     return Flaw(predicate, reason, "stop the old container first", doubt_about_instances(role))
+
+
+def refused_start(new: ContainerSpec, old: ContainerSpec | None = None) -> Flaw | None:
+    """Report a database whose image refuses one of its mounts. It starts if `old` has filled its data folder."""
+    row = refusing_row(new)
+    if row is None or (old is not None and _data_files(old) & _data_files(new)):
+        return None
+    reason = f"its image exits if {row.refused_mount} is a mount and the data folder is still empty"
+    advice = f"mount one volume at {row.volume} instead; data of an earlier version needs a dump and a new volume"
+    return Flaw(Predicate("does", "do", "not start"), reason, advice)
+
+
+def _data_files(container: ContainerSpec) -> set[str]:
+    folder = program_folder(container, is_database=True)
+    return set(files_at(mount_at(container.mounts, folder.path), folder.path)) if folder else set()
 
 
 def blocks_its_updates(facts: ServiceFacts) -> bool:

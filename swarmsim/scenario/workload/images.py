@@ -155,6 +155,22 @@ def program_folder(container: ContainerSpec, is_database: bool) -> ProgramFolder
     return folder._replace(is_version_known=len({image.since for image in rows}) == 1)
 
 
+def refusing_row(container: ContainerSpec) -> KnownImage | None:
+    """Return the row by which the image's entry script refuses to create a database, because of a mount."""
+    targets = {posixpath.normpath(mount.target) for mount in container.mounts}
+    row = next((row for row in _rows_of(container) if row.refused_mount in targets), None)
+    if row is None or not (version := version_of(container)).is_certain or version.numbers[0] < row.since:
+        return None
+    # The script runs only before the image's own server, and reads the variables, but not the flags.
+    words = " ".join((*container.command, *container.args))
+    runs_script = re.match(rf"$|-|({row.keywords})(?!\S)", words) and not container.command
+    folder = row.folder.replace("{major}", str(version.numbers[0]))
+    is_moved = any(
+        f"{name}={folder}" != text for name in row.settings for text in container.env if text.startswith(f"{name}=")
+    )
+    return row if (runs_script or "docker-entrypoint.sh" in words) and not is_moved else None
+
+
 def _is_mounted(container: ContainerSpec, folder: ProgramFolder) -> bool:
     mount = mount_at(container.mounts, folder.path)
     if mount is None:

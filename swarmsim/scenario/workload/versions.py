@@ -5,7 +5,7 @@
 - `no-downgrade`: it is assumed to change its files with its minor version, so going back to an earlier one is a risk.
 - `unknown`: the same, but even a patch is listed as not checked. This applies if the catalogue lacks the image.
 
-Except with `same-major`, a downgrade is never certain to fail: the later version may not have converted the files.
+A downgrade is certain to fail only if the catalogue rules it out. A tag such as `8` may still run an earlier `8.0`.
 """
 
 from __future__ import annotations
@@ -107,13 +107,13 @@ def _other_major(image: KnownImage, before: Version, after: Version) -> VersionR
 
 def _downgrade(image: KnownImage, before: tuple[int, ...], after: tuple[int, ...]) -> VersionRisk | None:
     if image.downgrade and series_of(image, after) < series_of(image, before):
-        return VersionRisk(image.downgrade, RESTORE_A_DUMP)
+        return VersionRisk(image.downgrade, RESTORE_A_DUMP, is_certain=is_earlier(after, before))
     if is_earlier(after[:2], before[:2]):
         return VersionRisk(_EARLIER, _CHECK_DOWNGRADE, can_use_dump=False)
     first = tuple(image.first_downgrade)
     if first[:2] < after < first and after != before and not is_earlier(before, after):  # `8.0` is its last patch
         reason = f"{image.program} {dotted(first[:2])} cannot be downgraded to a version before {dotted(first)}."
-        return VersionRisk(reason, RESTORE_A_DUMP)
+        return VersionRisk(reason, RESTORE_A_DUMP, is_certain=is_earlier(after, before))
     return None
 
 

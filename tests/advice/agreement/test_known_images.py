@@ -56,8 +56,8 @@ def scenario(**services: Keys) -> Scenario:
         ("hub.example.org/postgres:3071", PG, "/pgdata"),
         ("hub.example.org/postgres:21", PG, "/pgdata"),
         ("hub.example.org/postgres:2026.3.1", PG, "/pgdata"),
-        ("hub.example.org/postgres:18.1", "/var/lib/postgresql", PG),
-        ("hub.example.org/library/postgres:18", "/var/lib/postgresql", PG),
+        ("hub.example.org/postgres:18.1", "/var/lib/postgresql", "/pgdata"),
+        ("hub.example.org/library/postgres:18", "/var/lib/postgresql", "/pgdata"),
     ],
 )
 def test_only_a_volume_at_the_images_folder_keeps_the_data(
@@ -142,11 +142,11 @@ def test_a_cache_that_is_not_meant_to_persist_has_no_error(plan: PlanChange, key
         ("hub.example.org/postgres", PG, "57", "58", ""),
         ("timescale/timescaledb-ha", "/home/postgres/pgdata", "pg14.9-ts2.11", "pg15", "error"),
         ("timescale/timescaledb-ha", "/home/postgres/pgdata", "pg15-ts2.11", "pg15-ts2.13", ""),
-        ("mysql", "/var/lib/mysql", "8.4", "8.0.39", "warning"),
+        ("mysql", "/var/lib/mysql", "8.4", "8.0.39", "error"),
         ("mysql", "/var/lib/mysql", "8.0", "8.4", ""),
         ("mysql", "/var/lib/mysql", "8.4", "8", ""),
         ("mongo", "/data/db", "4.4", "6", "error"),
-        ("mongo", "/data/db", "7", "6.0", "warning"),
+        ("mongo", "/data/db", "7", "6.0", "error"),
         ("mongo", "/data/db", "4", "5.0", ""),
         ("percona", "/data/db", "psmdb-6.0", "psmdb-7.0", ""),
     ],
@@ -210,10 +210,10 @@ def test_a_baseline_doubts_a_tag_without_the_major_version(tag: str, is_certain:
     [
         ("mongo", "/data/db", "4.4", "7.0", [True]),
         ("mongo", "/data/db", "6.0", "7.0", []),
-        ("mongo", "/data/db", "7.0", "6.0", [False]),
+        ("mongo", "/data/db", "7.0", "6.0", [True]),
         ("mysql", "/var/lib/mysql", "5.6", "8.0", [True]),
         ("mysql", "/var/lib/mysql", "5.7", "8.0", []),
-        ("mysql", "/var/lib/mysql", "8.0.33", "8.0.28", [False]),
+        ("mysql", "/var/lib/mysql", "8.0.33", "8.0.28", [True]),
     ],
 )
 def test_a_baseline_follows_the_upgrade_policy(

@@ -105,6 +105,8 @@ def no_start(fixer: ServiceFixer) -> Iterator[Candidate]:
     if fixer.problem.subject == "major-version":
         restore = "take a dump first, restore it to a new, empty volume, and run again with --update-baseline"
         yield fixer.advice(f"keep the major version, or {restore}")
+    elif fixer.problem.subject == "refused":
+        yield from fixer.own_advice()
     elif not fixer.current.eligible:
         text = "no active node satisfies the constraints: correct them, or describe your nodes with --nodes FILE"
         yield fixer.advice(text, "deploy.placement.constraints")
