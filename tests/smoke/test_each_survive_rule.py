@@ -122,7 +122,7 @@ CASES = {
     Cause.SLOW_ROLLBACK: app(f"{ONE} --failure broken-image", PUBLIC, on(update_config=ROLLBACK)),
 }
 #: These need an earlier command, and have the tests at the end of this file.
-TWO_STEPS = (Cause.ALREADY_BROKEN, Cause.DATA_MOVED)
+TWO_STEPS = (Cause.ALREADY_BROKEN, Cause.DATA_MOVED, Cause.PROTECTION_LOST)
 
 
 @pytest.mark.usefixtures("stopped_clock")
@@ -154,3 +154,13 @@ def test_data_that_has_moved_since_the_baseline_is_reported(survive: Survive) ->
 
     assert out.code == 1
     assert list(out.findings) == [(Cause.DATA_MOVED, "db")]
+
+
+def test_a_protection_that_was_lost_since_the_baseline_is_reported(survive: Survive) -> None:
+    options = f"{ONE} --failure deploy --baseline known.json"
+    survive({"app": on(replicas=2)}, f"{options} --update-baseline")
+
+    out = survive({"app": on(replicas=1)}, options)
+
+    assert out.code == 1
+    assert list(out.findings) == [(Cause.PROTECTION_LOST, "app")]

@@ -17,8 +17,7 @@ ADVICE = """\
 - **`survive`** leaves a lasting outage after `clean-exit` or `unhealthy` out of its table of services if the cell has
   another outage to show. Only the finding reports it then.
   Against a baseline, a change of replicas can move another service onto the leader, whose loss takes longer to notice.
-  That outage then counts as worse; record the baseline again. Three seeds can also miss a short outage, which an
-  unrelated change later shows as new. More `--seeds` make both rarer."""
+  If that happens with most seeds, the outage counts as worse; record the baseline again."""
 
 RUNS = """\
 - **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.

@@ -38,6 +38,7 @@ _BY_CODE = {
     **dict.fromkeys(("update-stuck", "no-start", "no-route", "port-moves", "first-start"), Harm.LASTING_OUTAGE),
     "already-broken": Harm.LASTING_OUTAGE,
     "unused-volume": Harm.IMPORTANT_DATA,
+    "protection-lost": Harm.SURPRISE,  # the deploy itself does no harm
     "cluster-down": Harm.QUORUM,
     **dict.fromkeys(("downtime", "lost-requests"), Harm.SHORT_OUTAGE),
     **dict.fromkeys(("mixed-versions", "one-off-update"), Harm.BAD_RELEASE),

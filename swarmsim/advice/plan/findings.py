@@ -5,9 +5,11 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 
 from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import LEVELS, Basis, Finding, Fix, Level, worst_first
+from swarmsim.advice.findings.protections import PARALLELISM, Settings, lost_protections
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.present import CURRENT
 from swarmsim.api.specs import NO_RESOURCES, FailureAction, Replicated, UpdateOrder, monitor_period
@@ -15,6 +17,7 @@ from swarmsim.api.values import format_duration
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import WorkloadRole
+from swarmsim.scenario.workload.data_risks import RiskKind
 from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
 from swarmsim.scenario.workload.flaws import blocks_its_updates
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
@@ -35,11 +38,14 @@ from .times import time_findings
 from .versions import version_findings, what_a_pipeline_sees
 from .writers import writer_findings
 
+_KEEP_PROTECTION = "Restore the setting. If the change is intended, write x-sim: {accept: protection-lost}."
+
 
 def all_findings(plan: Plan) -> list[Finding]:
     """Return all findings, worst first."""
     rules = [_refused, data_findings, writer_findings, _lost_quorums, _shrunk_clusters, _never_finishing, _one_offs]
     rules += [_downtime, version_findings, request_findings, _may_not_start, time_findings, _manual, _orphans]
+    rules += [_lost_protections]
     findings = (
         finding for rule in [*rules, ignored_findings, flaw_findings, present_findings] for finding in rule(plan)
     )
@@ -382,6 +388,25 @@ def _downtime(plan: Plan) -> Iterator[Finding]:
 
 
 # ---- surprises ----------------------------------------------------------------------------------------------
+
+
+def _lost_protections(plan: Plan) -> Iterator[Finding]:
+    for name in plan.with_action(Action.UPDATED, Action.REPLACED):
+        for loss in lost_protections(Settings.of(ServiceFacts(plan.before, name)), ServiceFacts(plan.after, name)):
+            if loss.key == CONSTRAINTS and _leaves_data_now(plan, name):
+                continue
+            impact, measured = plan.impact(name), ""
+            if loss.key in (ORDER, PARALLELISM) and impact.down and impact.recovers:
+                measured = f"This deploy takes {plan.short_name(name)} down for {format_length(impact.down)}."
+            level: Level = "error" if loss.key == CONSTRAINTS else "warning"
+            report = partial(about, plan, name, level, "protection-lost", key=loss.key, subject=loss.key)
+            yield report(loss.predicate, loss.change, measured, fix=_KEEP_PROTECTION)
+
+
+def _leaves_data_now(plan: Plan, name: str) -> bool:
+    """Return whether an error already says that this very deploy can move the service away from its data."""
+    moves = [("empty-volume", (plan.short_name(name),), kind) for kind in RiskKind if kind.is_about_nodes]
+    return any(each.level == "error" and each.identity in moves for each in data_findings(plan))
 
 
 def _may_not_start(plan: Plan) -> Iterator[Finding]:

@@ -23,6 +23,7 @@ RuleName = Literal[
     "no-route",
     "port-moves",
     "downtime",
+    "protection-lost",
     "mixed-versions",
     "lost-requests",
     "killed",
@@ -206,6 +207,12 @@ RULES: dict[RuleName, Rule] = {
             "a time is assumed, and using the whole `start_period` or `stop_grace_period` would break the limit",
             "a measured start that may include a pull or a wait would break the limit",
         ),
+    ),
+    "protection-lost": Rule(
+        "a setting that protected a service is gone or weaker",
+        basis=Basis.DOCKER,
+        errors=("the constraints no longer keep a service with its local data",),
+        warnings=("any other protection is lost, since the deploy itself does no harm",),
     ),
     "mixed-versions": Rule(
         "a failed deploy leaves a part of its changes in place",

@@ -1,5 +1,9 @@
 """Implements `survive --baseline`: only findings that are new, or worse than in an earlier JSON report, can fail.
 
+Without `--fail-on`, each of them fails for a service that the baseline has, and so does a lost protection. A baseline
+from before 0.13.0 has no protections, and against it only errors fail by default. Any outage that is no error must also
+show with further seeds.
+
 The report also says where the data was. A service that now looks for it in another place is a new finding, and
 so is a version that cannot open that data.
 
@@ -9,7 +13,8 @@ goes for a cause that the baseline's version did not know, and for one node if i
 
 A baseline can have an outage but lack its finding: `--fail-on` brings out findings that are otherwise left to the table
 of services, and an earlier version may have blamed another cause. Against a baseline with another `--fail-on`, or with
-none recorded, an outage that is no error is therefore unchanged if the baseline's failure cases already have it.
+none recorded, an outage that is no error is therefore unchanged if the baseline's failure cases already have it. That
+also holds without `--fail-on`, where a fix brings out the findings that a worse one had hidden.
 """
 
 from __future__ import annotations
@@ -18,26 +23,30 @@ import json
 import math
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
-from itertools import starmap
+from itertools import count, starmap
 from typing import Any, NamedTuple
 
+from swarmsim.advice.findings.protections import CONSTRAINTS, ORDER, PARALLELISM, Settings, lost_protections
 from swarmsim.api.grouping import group_pairs
 from swarmsim.errors import InputError
 from swarmsim.files import encoding_of, read_bytes
 from swarmsim.scenario.compose.findings import Cause
-from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
+from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.survival.failure_cases import FailureCase, FailureGroup, Placement, kind_of
 from swarmsim.scenario.workload.data_layout import data_layout
 from swarmsim.scenario.workload.shapes import Shape
-from swarmsim.text import join_and
+from swarmsim.text import Predicate, format_length, join_and
 from swarmsim.trace.saved import KIND_KEY
 from .data_places import DataPlaces, changed_stores, data_places, moved_data
-from .findings import Survey, Symptom, collect_symptoms
+from .findings import Survey, Surveyor, Symptom, collect_symptoms
 from .json_report import failures_and_findings, report_as_json
 from .report import Report
-from .trial import Trial, is_timed
+from .trial import ServiceProblem, SymptomKey, Trial, is_timed
 
 #: A time is worse if it has grown by more than this fraction plus one second.
 TOLERANCE = 0.2
+#: A new or longer outage is taken for chance unless it shows with this many of so many further seeds.
+_NEEDED_SEEDS, _FURTHER_SEEDS = 3, 4
 #: The kinds of failure that were known before baselines listed them. The last two came with the key `entry_points`.
 _FIRST_KINDS = (
     "off", "gone", "zone", "leader", "majority", "cut", "reboots", "update", "missing-image", "broken-image", "deploy",
@@ -47,6 +56,8 @@ _FIRST_KINDS = (
 #: The causes that were known before baselines listed them.
 _LATER_CAUSES = (Cause.NO_ROUTE, Cause.SPLIT_DATA, Cause.ALREADY_BROKEN, Cause.ROLLED_BACK, Cause.JOB_REPEATS)
 _FIRST_CAUSES = tuple(cause for cause in Cause if cause not in _LATER_CAUSES)
+#: The findings for which `order: stop-first` is the advice.
+_CURED_BY_STOP_FIRST = (Cause.TWO_WRITERS, Cause.TWO_INSTANCES, Cause.UPDATE_STUCK)
 
 
 class Damage(NamedTuple):
@@ -90,6 +101,7 @@ class Baseline(NamedTuple):
     all_seeds: bool  # it tried more than the first seed for the failure cases that only warn
     outages: Outages
     one_node_outages: Outages
+    protections: Mapping[str, Settings | None] | None  # by short name; None in a file of an earlier version
 
     def not_tried_in(self, report: Report) -> list[str]:
         """Return the failure cases that the baseline loses if it is replaced by the report."""
@@ -123,7 +135,11 @@ def read_baseline(path: str) -> Baseline | None:
         seeds = (impact["seed"] for row in only_warn for impact in row["services"].values())
         all_seeds = bool(fail_on) or any(seed != report["seeds"][0] for seed in seeds)
         outages = _outages(report), _outages(report["one_node"]) if one_node is not None else {}
-        return Baseline(damages, places, {*kinds, *tried}, causes, one_node, failures, fail_on, all_seeds, *outages)
+        settings = None
+        if "protections" in report:
+            settings = {name: None if k is None else Settings.from_json(k) for name, k in report["protections"].items()}
+        known = {*kinds, *tried}
+        return Baseline(damages, places, known, causes, one_node, failures, fail_on, all_seeds, *outages, settings)
     except FileNotFoundError:
         return None
     except OSError as error:
@@ -177,22 +193,37 @@ def _is_known_outage(symptom: Symptom, service: str, now: Outages, before: Outag
     )
 
 
-def compare(report: Report, baseline: Baseline) -> None:
+def accept_all(report: Report) -> None:
+    """Let no finding fail a run that records it, if the stack comes up."""
+    if report.survey.ready_after is not None:
+        for survey in (own.survey for own in report.all_shapes):
+            for symptom in survey.symptoms.values():
+                symptom.fails = symptom.would_fail = False
+            survey.pass_unless_failing()
+
+
+def compare(report: Report, baseline: Baseline, surveyor: Surveyor) -> None:
     """Mark each finding as new, worse or unchanged. A stack that does not come up still fails."""
     main, one_node = report.largest, report.largest.other
     if main.survey.ready_after is None:
         return
     if len(main.survey.scenario.hosts) == 1 and not baseline.fail_on and not main.policy.all_kinds_decide:
         _excuse_loss_of_only_node(main.survey)
-    _compare_symptoms(main, baseline, baseline.damages, baseline.outages)
+    _judge(main, baseline, surveyor)
     missing = list(_not_compared(main, baseline))
     if one_node is not None and baseline.one_node is None:
         _follow(one_node.survey, main.survey)
         missing.append("the swarm of one node")
     elif one_node is not None and baseline.one_node is not None and one_node.survey.ready_after is not None:
-        _compare_symptoms(one_node, baseline, baseline.one_node, baseline.one_node_outages)
+        _judge(one_node, baseline._replace(damages=baseline.one_node, outages=baseline.one_node_outages), surveyor)
+    moved = moved_data(main.survey.scenario, baseline.places) if baseline.places is not None else ()
+    _add_comparison(main, [*moved, *_lost_protections(main, baseline)])
+    if baseline.protections is None:
+        advice = "write it again with --update-baseline"
+        report.survey.warn(f"the baseline is from an earlier version, so it cannot show a lost protection; {advice}")
+    elif added := [name for name in map(main.short_name, main.services) if name not in baseline.protections]:
+        report.survey.warn(f"the baseline lacks {join_and(added, 4)}; record new services with --update-baseline")
     if baseline.places is not None:
-        _add_moved_data(main, baseline.places)
         if changed := list(changed_stores(main.survey.scenario, baseline.places)):
             names = join_and(changed, 4)
             report.survey.warn(f"the image or configs of {names} changed; check the upgrade with `swarmsim plan`")
@@ -220,17 +251,70 @@ def _follow(one_node: Survey, several: Survey) -> None:
     one_node.pass_unless_failing()
 
 
-def _compare_symptoms(report: Report, baseline: Baseline, damages: Damages, outages: Outages) -> None:
+def _judge(report: Report, baseline: Baseline, surveyor: Surveyor) -> None:
+    """Compare one shape's symptoms, and decide which of the new or worse ones fail."""
+    _compare_symptoms(report, baseline)
+    if baseline.protections is None:
+        return
     survey = report.survey
+    changed = [symptom for symptom in survey.symptoms.values() if symptom.baseline in ("new", "worse")]
+    for symptom in changed:
+        service = report.short_name(symptom.problem.service)
+        if report.policy.fail_on is None and not symptom.fails and (not service or service in baseline.protections):
+            symptom.fails = True
+            _fail(symptom.trial, symptom.problem, report)
+    outages = [s for s in changed if s.fails and is_timed(s.problem.cause) and not _is_error(report, s)]
+    for key in _due_to_chance(report, baseline, surveyor, outages):
+        survey.symptoms[key].fails = False
+        what = f"{key[0]} of {report.subject(survey.symptoms[key])}"
+        survey.warn(f"{what} is taken for chance, because further seeds give the result of the baseline")
+    survey.pass_unless_failing()
+
+
+def _fail(trial: Trial, problem: ServiceProblem, report: Report) -> None:
+    trial.state, trial.failing = "FAIL", [*trial.failing, problem]
+    name = report.short_name(problem.service) or "cluster"
+    trial.reasons = [*trial.reasons, f"{name} {problem.effect}: {problem.detail or problem.cause.summary}"]
+
+
+def _is_error(report: Report, symptom: Symptom) -> bool:
+    """Return whether it fails even without a baseline and `--fail-on`."""
+    by_default = report.policy._replace(fail_on=None)
+    return by_default.fails(symptom.problem, kind_of(symptom.trial.failure).affects_exit_code)
+
+
+def _due_to_chance(report: Report, baseline: Baseline, surveyor: Surveyor, outages: list[Symptom]) -> list[SymptomKey]:
+    """Repeat the kinds of failure that showed the outages, and return those that too few further seeds confirm."""
+    results: dict[SymptomKey, list[bool]] = {symptom.key: [] for symptom in outages if symptom.problem.weight}
+
+    def is_open(key: SymptomKey) -> bool:
+        return sum(results[key]) < _NEEDED_SEEDS and results[key].count(False) <= _FURTHER_SEEDS - _NEEDED_SEEDS
+
+    def choose(scenario: Scenario, placement: Placement) -> list[FailureCase]:
+        kinds = {kind_of(name).prefix for key in keys for name in report.survey.symptoms[key].failures}
+        return [case for case in surveyor.choose(scenario, placement) if case.prefix in kinds]
+
+    seeds = count(max(report.seeds) + 1)
+    while keys := list(filter(is_open, results)):
+        again = replace(surveyor, seeds=[next(seeds)], choose=choose).survey(report.survey.start.spec.load)
+        _compare_symptoms(Report(again, report.seeds, report.policy), baseline)
+        has_failed = again.ready_after is None or any(trial.state == "ERROR" for trial in again.trials)
+        for key in keys:
+            results[key].append(has_failed or (key in again.symptoms and again.symptoms[key].baseline != "unchanged"))
+    return [key for key, shown in results.items() if sum(shown) < _NEEDED_SEEDS]
+
+
+def _compare_symptoms(report: Report, baseline: Baseline) -> None:
+    survey, damages, outages = report.survey, baseline.damages, baseline.outages
     compared = replace(survey, rows=[row for row in survey.rows if row.failure.prefix in baseline.kinds])
     data = failures_and_findings(replace(report, survey=compared, other=None))
     current, current_outages = _damages(data), _outages(data)
     may_lack_findings = baseline.fail_on != set(report.policy.fail_on or ())
-    by_default = report.policy._replace(fail_on=None)
+    may_lack_findings |= baseline.protections is not None and report.policy.fail_on is None
     for (cause, service), symptom in compared.symptoms.items():
         key = cause, report.short_name(service)
         previous = damages.get(key)
-        is_error = by_default.fails(symptom.problem, kind_of(symptom.trial.failure).affects_exit_code)
+        is_error = _is_error(report, symptom)
         if cause is Cause.NO_MANAGER and not symptom.problem.weight and (Cause.QUORUM_LOST, "") in damages:
             symptom.baseline = "unchanged"  # a mere risk, which follows from the known loss of the quorum
         elif may_lack_findings and not is_error and _is_known_outage(symptom, key[1], current_outages, outages):
@@ -282,18 +366,46 @@ def _unrecorded_data(report: Report, places: DataPlaces | None) -> Iterator[str]
             yield "PostgreSQL's major version"
 
 
-def _add_moved_data(report: Report, places: DataPlaces) -> None:
-    """Add a finding for data that is in another place. It comes from the file, so its trial is not a run."""
+def _lost_protections(report: Report, baseline: Baseline) -> Iterator[ServiceProblem]:
+    """Yield one problem for each service, with all that it has lost."""
+    for name in report.services:
+        short_name = report.short_name(name)
+        losses = lost_protections((baseline.protections or {}).get(short_name), report.facts(name))
+        if any((cause, short_name) in baseline.damages for cause in _CURED_BY_STOP_FIRST):
+            losses = [loss for loss in losses if loss.key != ORDER]
+        if not losses:
+            continue
+        keys, details = [loss.key for loss in losses], [loss.change for loss in losses]
+        down = max(
+            (row.worst_for(name)[0].down for row in report.survey.rows if row.failure.name == "update"), default=0
+        )
+        was_down = any(old.down for old in baseline.outages.get(("update", short_name), ()))
+        if down and not was_down and {ORDER, PARALLELISM} & set(keys):
+            details.append(f"An update now takes {short_name} down for {format_length(down)}.")
+        names = join_and([key.rpartition(".")[2] for key in keys], len(keys))
+        several = Predicate("has lost", "have lost", f"the protection of {names}")
+        yield ServiceProblem.stating(
+            Cause.PROTECTION_LOST,
+            name,
+            several if len(losses) > 1 else losses[0].predicate,
+            severe=True,
+            detail="; ".join(details),
+            subject="nodes" if keys == [CONSTRAINTS] else "",
+            keys=" ".join([*keys, *(key.rpartition(".")[0] for key in keys)]),
+            advice="undo the change, or accept it with --update-baseline",
+        ).with_acceptance(report.survey.scenario)
+
+
+def _add_comparison(report: Report, problems: list[ServiceProblem]) -> None:
+    """Add the findings that come from the file, so that their trial is not a run."""
     scenario = report.survey.scenario
-    problems = list(moved_data(scenario, places))
     if not problems:
         return
     spec = replace(report.survey.start.spec, keys=scenario.data)  # with `keys`, it has no command that repeats it
     trial = Trial(spec, report.survey.start.seed, problems=problems)
-    trial.failing = [problem for problem in problems if report.policy.fails(problem, kind_decides=True)]
-    if trial.failing:
-        trial.state = "FAIL"
-        trial.reasons = [f"{report.short_name(p.service)} {p.effect}: {p.detail}" for p in trial.failing]
+    for problem in problems:
+        if report.policy.fails(problem, kind_decides=True):
+            _fail(trial, problem, report)
     symptoms = {key: symptom for key, symptom in collect_symptoms([trial]).items() if not symptom.problem.accepted}
     for symptom in symptoms.values():
         symptom.baseline = "new"

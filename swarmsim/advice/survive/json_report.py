@@ -30,6 +30,8 @@ Times are in seconds, and `null` means never.
 - `entry_points`: each has a `name` and the services that it goes `through`. Its `down`, `longest_unreachable`,
   `total_unreachable` and `why_unreachable` are given by failure case.
 - `roles`, `dependencies`, `data_places`: what each service is, what it needs, and where its data is.
+- `protections`: for each service, the settings that a baseline compares, or `null` for a job. Here, `delay` and
+  `monitor` are in microseconds.
 - `times`: each service's `start` and `stop`, as in the report of `plan`.
 - `update_alternatives`: a service's time down in an update as `assumed`, when `ignoring_sigterm`, and when
   `starting_slowly`. The last two are also `null` if they make no difference.
@@ -43,6 +45,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from swarmsim.advice.findings.finding import Fix
+from swarmsim.advice.findings.protections import Settings
 from swarmsim.advice.impact.entry_points import path_impact
 from swarmsim.advice.impact.services import Impact, unreachable_as_json
 from swarmsim.scenario.compose.findings import Category, Cause
@@ -133,6 +136,8 @@ def _on_its_shape(report: Report) -> dict[str, Any]:
     data["roles"] = {report.short_name(name): _role(report, name) for name in report.services}
     data["times"] = {name: times.as_json() for name, times in report.times.items()}
     data["data_places"] = data_places(survey.scenario).as_json()
+    settings = {report.short_name(name): Settings.of(report.facts(name)) for name in report.services}
+    data["protections"] = {name: own and own._asdict() for name, own in settings.items()}
     data["dependencies"] = [
         {
             "service": report.short_name(name),

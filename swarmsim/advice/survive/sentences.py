@@ -220,6 +220,9 @@ def _particulars(report: Report, symptom: Symptom, detail: str, everything: bool
         detail = ""
         if problem.risk.place not in report.facts(service).local_volumes and not problem.doubt:
             detail = f"this does not apply if all nodes mount the same storage at {problem.risk.place}"
+    elif cause is Cause.PROTECTION_LOST:
+        yield from detail.split("; ")
+        return
     elif cause is Cause.RESTART_POLICY:
         yield _attempts_add_up(report.facts(service))
         if kind_of(symptom.trial.failure).fails_new_tasks:

@@ -112,8 +112,7 @@ def _last_line(report: Report, elapsed: float) -> str:
 def new_or_worse(report: Report) -> str:
     """Count the findings on all shapes that are new or worse than in the baseline. Return "" if there are none."""
     changed = [each for each in (*findings(report), *findings(report, is_folded=True)) if each.is_new_or_worse]
-    hint = "" if all(finding.fails for finding in changed) else "; to fail for each, add --fail-on all"
-    return f"{len(changed)} new or worse{hint}" if changed else ""
+    return f"{len(changed)} new or worse" if changed else ""
 
 
 def _head(report: Report, everything: bool) -> list[str]:

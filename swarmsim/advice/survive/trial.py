@@ -29,7 +29,7 @@ NOTABLE: Micros = 2_000_000
 #: Besides those of the data category, the causes whose `effect` is not the service's time down.
 _NOT_TIMED = (
     Cause.CLUSTER_DOWN, Cause.KILLED, Cause.PORT_MOVES, Cause.QUORUM_LOST, Cause.QUORUM_IN_ZONE, Cause.NO_ROUTE,
-    Cause.ROLLED_BACK, Cause.JOB_REPEATS,
+    Cause.ROLLED_BACK, Cause.JOB_REPEATS, Cause.PROTECTION_LOST,
 )  # fmt: skip
 #: The causes that rest on what is recorded about a program, such as its role.
 _FROM_CATALOGUE = (Cause.CLUSTER_DOWN, Cause.KILLED, Cause.NO_ROUTE, Cause.SPLIT_DATA, Cause.TWO_INSTANCES)

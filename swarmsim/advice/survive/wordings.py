@@ -163,6 +163,13 @@ WORDINGS = {
         "Ignore this if the image has a HEALTHCHECK.",
         "Otherwise, add a `healthcheck`.",
     ),
+    Cause.PROTECTION_LOST: Wording(
+        "",
+        "",
+        "One of the [protections](../survive.md#lost-protections) of a service is weaker than in the baseline. Restore "
+        "the setting, or accept the change with `--update-baseline`.",
+        needs_detail=True,
+    ),
     Cause.DATA_MOVED: Wording(
         "volumes",
         "Docker does not move data, so the service could start empty.",

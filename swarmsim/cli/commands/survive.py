@@ -72,7 +72,7 @@ def survive(
     ] = None,
     baseline: Annotated[
         str | None,
-        output_option(help="Fail only for findings that are new or worse than in this file."),
+        output_option(help="Fail for lost protections, and for findings that are new or worse than in this file."),
     ] = None,
     update_baseline: UpdateBaseline = False,
     all_: Annotated[
@@ -99,7 +99,7 @@ def survive(
 ) -> int:
     """Try common failures on a stack file, report what each does to the services, and test fixes."""
     from swarmsim.advice.survive import text
-    from swarmsim.advice.survive.baseline import compare
+    from swarmsim.advice.survive.baseline import accept_all, compare
     from swarmsim.advice.survive.examination import Examination, fold, select_failures
     from swarmsim.advice.survive.findings import Surveyor
     from swarmsim.advice.survive.json_report import report_as_json
@@ -136,8 +136,8 @@ def survive(
         examination = Examination(spec, spec_as_typed, surveyor, failure or [])
         with runs_on(dask, jobs):
             report = examination.survey(scenario)
-        if old_baseline is not None and not update_baseline:
-            compare(report, old_baseline)
+            if old_baseline is not None and not update_baseline:
+                compare(report, old_baseline, surveyor)
         fold(report)
         shows_all_fixes = (
             all_ or update_baseline or any(path is not None for path in (json_, sarif, markdown, html, fix))
@@ -147,6 +147,7 @@ def survive(
             examination.write_override(report, fix)
         if baseline is not None and update_baseline:
             _write_baseline(report, old_baseline, baseline, outputs)
+            accept_all(report)
         if fix is not None and report.with_override is not None:
             outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
         elapsed = time.perf_counter() - started
@@ -228,7 +229,7 @@ def _write_baseline(report: Report, old: Baseline | None, path: str, outputs: Ou
         echo(f"warning: {path} was not updated, because the stack does not come up and no failure was tried")
         return
     outputs.write_json("survive baseline", baseline_as_json(report))
-    echo(f"{path} written; from now on, only findings that are new or worse fail")
+    echo(f"{path} written; from now on, lost protections and findings that are new or worse fail")
     if old is not None and (dropped := old.not_tried_in(report)):
         echo(f"warning: {path} no longer has the cases that this run did not try: {join_and(dropped, 3)}")
 

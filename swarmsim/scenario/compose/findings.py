@@ -65,6 +65,7 @@ class Cause(StrEnum):
     CLEAN_EXIT = "clean-exit", Category.OUTAGE, "on-failure does not restart after exit code 0"
     JOB_REPEATS = "job-repeats", Category.OUTAGE, "a job is restarted forever"
     NO_HEALTHCHECK = "no-healthcheck", Category.OUTAGE, "no health check in the file"
+    PROTECTION_LOST = "protection-lost", Category.OUTAGE, "a setting that protected it is gone or weaker"
     DATA_MOVED = "data-moved", Category.DATA, "the data is in another place than in the baseline"
     EMPTY_VOLUME = "empty-volume", Category.DATA, "a new task starts empty"
     SPLIT_DATA = "split-data", Category.DATA, "each node has a database of its own"

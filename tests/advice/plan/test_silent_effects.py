@@ -100,7 +100,7 @@ def test_a_route_that_the_proxy_loses_is_said_to_end(
 
 def test_a_route_that_another_service_takes_over_does_not_end(plan: PlanChange) -> None:
     old = {"web": routed(LABELS), "api": {}}
-    assert found(plan(old, {"web": {}, "api": routed(LABELS)})) == []
+    assert found(plan(old, {"web": routed({}), "api": routed(LABELS)})) == []
     assert plan(old, {"api": {}}, f"{ONE_NODE} --prune").rules("warning") == ["no-route"]
     assert plan(old, {"api": {}}).rules("warning") == ["orphaned"]
 
@@ -112,7 +112,9 @@ def test_a_route_on_a_real_swarm_can_end(plan_files: PlanFiles) -> None:
 
 
 def test_a_route_that_ends_shows_no_value_of_a_variable(plan: PlanChange) -> None:
-    planned = plan({"web": routed({RULE: "${RULE}"})}, {"web": {}}, f"{ONE_NODE} --env RULE=Host(`hidden.example`)")
+    planned = plan(
+        {"web": routed({RULE: "${RULE}"})}, {"web": routed({})}, f"{ONE_NODE} --env RULE=Host(`hidden.example`)"
+    )
     assert planned.rules("warning") == ["no-route"]
     assert "hidden.example" not in planned.text + str(planned.data["findings"])
 

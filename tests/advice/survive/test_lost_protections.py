@@ -1,4 +1,4 @@
-"""With a baseline, `survive` shows what is new or worse, and `--fail-on all` fails only for that."""
+"""With a baseline, `survive` fails only for what is new or worse."""
 
 from __future__ import annotations
 
@@ -27,22 +27,25 @@ def web(**deploy: Any) -> dict[str, Any]:
 def forget_options() -> None:
     """Make the baseline one of 0.11.0, which did not record `--fail-on`."""
     data = json.loads(Path("known.json").read_text())
-    del data["fail_on"]
+    del data["fail_on"], data["protections"]
     Path("known.json").write_text(json.dumps(data))
 
 
 @pytest.mark.parametrize("quiet", ["", "--quiet"])
-def test_a_new_note_is_shown_and_counted_but_fails_only_with_fail_on(quiet: str, survive: Survive) -> None:
+def test_against_an_older_baseline_a_new_note_is_shown_but_fails_only_with_fail_on(
+    quiet: str, survive: Survive
+) -> None:
     update = {"order": "start-first", "monitor": "90s"}
     survive(web(update_config=update | {"failure_action": "rollback"}), f"{SMALL} --update-baseline")
+    forget_options()
 
     out = survive(web(update_config=update), f"{SMALL} {quiet} --markdown out.md")
     strict = survive("site.yml", f"{SMALL} --fail-on all")
 
     assert (out.code, strict.code) == (0, 1)
     assert [line.partition(":")[0] for line in out.headlines] == ["note[no-rollback]"]
-    assert "1 new or worse" in out.lines[-1] and "--fail-on all" in out.lines[-1]
-    assert "new or worse" in strict.lines[-1] and "--fail-on" not in strict.lines[-1]
+    assert "1 new or worse" in out.lines[-1]
+    assert "new or worse" in strict.lines[-1]
     assert "1 new or worse" in Path("out.md").read_text()
 
 
@@ -155,6 +158,7 @@ def test_a_note_that_is_new_only_on_the_second_shape_is_shown(survive: Survive) 
     survive(web(), f"{options} --update-baseline")
     data = json.loads(Path("known.json").read_text())
     data["findings"] = [each for each in data["findings"] if each["cause"] != "no-rollback"]  # on several nodes
+    data["failures"] = [each for each in data["failures"] if "image" not in each["name"]]
     Path("known.json").write_text(json.dumps(data))
 
     out = survive("site.yml", options)

@@ -27,7 +27,7 @@ TIED = on("node.hostname == w1")
 def test_with_a_baseline_only_new_findings_fail(
     later: dict[str, Any], code: int, states: set[str], survive: Survive
 ) -> None:
-    assert survive({"app": TIED}, f"{OPTIONS} --update-baseline").code == 1
+    assert survive({"app": TIED}, f"{OPTIONS} --update-baseline").code == 0
     recorded = Path("known.json").read_text()
 
     out = survive({"app": TIED, **later}, f"{OPTIONS} --junit out.xml")
