@@ -149,7 +149,7 @@ def test_report_names_outages_and_repeats_the_worst_run(file: str, capsys: pytes
     out = capsys.readouterr().out
     assert code == 1
     assert re.search(r"^gone:w1 +w1 .* never +never\n    db: down forever", out, re.MULTILINE)
-    assert re.search(r"FAIL: 1 error · .* exit 1$", out.strip())
+    assert re.search(r"FAIL: 1 error; db stays down if its node is lost · .* exit 1$", out.strip())
     again = re.search(r"again: swarmsim (run .*)", out)
     assert again is not None
     assert app.main([*shlex.split(again[1]), "--out", "", "--quiet"]) == 1

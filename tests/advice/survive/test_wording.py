@@ -37,7 +37,7 @@ def test_a_finding_says_what_happens_quotes_the_line_and_measures_the_fix(surviv
     assert out.headlines == ["warning[pinned]: db does not come back if its node is lost"]
     assert "| constraints: [node.hostname == w1] = The constraints allow only w1" in out.text
     assert "manual fix: Use shared storage, remove the constraint. Then db " in out.text
-    assert out.lines[-1].startswith("PASS: 1 warning · ")
+    assert out.lines[-1].startswith("PASS: 1 warning; db stays down if its node is lost · ")
 
 
 def test_a_finding_about_data_quotes_the_volume_that_has_it(survive: Survive) -> None:
@@ -54,7 +54,7 @@ def test_a_docker_default_is_a_note(survive: Survive) -> None:
 
     assert "note[no-rollback]: web and worker stay down" in full.text
     assert "warning[stop-first]: web is down" in short.text
-    assert "note[" not in short.text and "no-healthcheck" in short.text.partition("--all adds")[2]
+    assert "note[no-healthcheck]" not in short.text and "no-healthcheck" in short.text.partition("--all adds")[2]
     assert "note[no-healthcheck]" in full.text and "note[stop-first]: worker is down" in full.text
     assert short.lines[-1].partition(" · ")[0] == full.lines[-1].partition(" · ")[0]
 

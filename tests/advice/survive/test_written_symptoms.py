@@ -18,6 +18,7 @@ from swarmsim.advice.survive.trial import Policy, ServiceProblem, Trial
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.scenario.workload.shapes import ShapeGuess
 
 S = 1_000_000
 ONE_NODE, SEVERAL, ONE_MANAGER = (1, 0), (3, 0), (1, 1)
@@ -41,29 +42,18 @@ def report(stack: Scenario, *symptoms: Symptom, **policy: Any) -> Report:
     return Report(survey, [1], Policy(**policy))
 
 
-@pytest.mark.parametrize(
-    ("nodes", "cause", "policy", "baseline", "on_likely", "fails"),
-    [
-        (SEVERAL, Cause.PINNED, {}, "", None, False),
-        (SEVERAL, Cause.PINNED, {}, "", False, False),
-        (SEVERAL, Cause.PINNED, {}, "", True, True),
-        (SEVERAL, Cause.PINNED, {}, "new", None, True),
-        (SEVERAL, Cause.PINNED, {"within": S}, "", None, True),
-        (SEVERAL, Cause.EMPTY_VOLUME, {"within": S}, "", None, False),
-        (ONE_NODE, Cause.PINNED, {"within": S}, "new", None, False),
-        (ONE_NODE, Cause.PINNED, {"fail_on": [Category.OUTAGE]}, "", None, True),
-    ],
-)
-def test_an_error_of_the_less_likely_shape_fails_only_if_the_user_has_asked_about_it(
-    nodes: tuple[int, int], cause: Cause, policy: dict[str, Any], baseline: str, on_likely: bool | None, fails: bool
-) -> None:
-    error = symptom(cause, fails=True, baseline=baseline)
-    same = [] if on_likely is None else [symptom(cause, fails=on_likely)]
-    likely = report(scenario(ONE_NODE if nodes == SEVERAL else SEVERAL), *same, **policy)
-    likely.other = report(scenario(nodes), error, **policy)
-    likely.linked = (likely, likely.other)
+def link(*reports: Report) -> None:
+    for each in reports:
+        each.linked, each.guess = reports, ShapeGuess(reports[0].shape, "", scenario(ONE_NODE))
+
+
+@pytest.mark.parametrize("nodes", [ONE_NODE, SEVERAL])
+def test_an_error_of_the_less_likely_main_shape_is_not_folded(nodes: tuple[int, int]) -> None:
+    error = symptom(Cause.PINNED, fails=True)
+    likely = report(scenario(ONE_NODE if nodes == SEVERAL else SEVERAL))
+    link(likely, report(scenario(nodes), error))
     fold(likely)
-    assert (error.fails, error.would_fail) == (fails, not fails)
+    assert (error.fails, error.would_fail) == (True, False)
 
 
 @pytest.mark.parametrize(
@@ -74,7 +64,7 @@ def test_one_manager_with_workers_never_fails_and_follows_the_baseline_of_the_ot
 ) -> None:
     own = symptom(Cause.PINNED, fails=is_error)
     likely = report(scenario(SEVERAL), symptom(Cause.PINNED, baseline=baseline), fail_on=[Category.OUTAGE])
-    likely.linked = (likely, report(scenario(ONE_MANAGER), own))
+    link(likely, report(scenario(ONE_MANAGER), own))
     fold(likely)
     assert (own.fails, own.would_fail) == (False, would_fail)
 
