@@ -251,7 +251,8 @@ def test_a_subnet_that_has_no_address_for_a_node_is_explained_and_replaced(survi
     out = survive({"web": {"deploy": {"replicas": 9}}}, networks=networks)
 
     assert out.findings["no-address", "web"]["fixes"][0]["after"] == "it starts"
-    assert "none is left for the node's load balancer; give the network a larger subnet" in run("site.yml", "--quiet")
+    report = run("site.yml", "--quiet", "--set=duration=20s")  # later, a task gets no address either
+    assert "none is left for the node's load balancer; give the network a larger subnet" in report
 
 
 @pytest.mark.usefixtures("without_fixes")
