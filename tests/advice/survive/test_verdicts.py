@@ -251,7 +251,7 @@ def test_a_subnet_that_has_no_address_for_a_node_is_explained_and_replaced(survi
     out = survive({"web": {"deploy": {"replicas": 9}}}, networks=networks)
 
     assert out.findings["no-address", "web"]["fixes"][0]["after"] == "it starts"
-    report = run("site.yml", "--quiet", "--set=duration=20s")  # later, a task gets no address either
+    report = run("site.yml", "--quiet --set=duration=20s")  # later, a task gets no address either
     assert "none is left for the node's load balancer; give the network a larger subnet" in report
 
 
