@@ -392,7 +392,6 @@ def _lost_protections(report: Report, baseline: Baseline) -> Iterator[ServicePro
             detail="; ".join(details),
             subject="nodes" if keys == [CONSTRAINTS] else "",
             keys=" ".join([*keys, *(key.rpartition(".")[0] for key in keys)]),
-            advice="undo the change, or accept it with --update-baseline",
         ).with_acceptance(report.survey.scenario)
 
 

@@ -151,3 +151,15 @@ def test_a_note_stays_a_note_in_sarif(survive: Survive) -> None:
     levels = sorted(result["level"] for result in run["results"])
     assert "note" in levels
     assert levels == sorted(line.partition("[")[0] for line in out.headlines)
+
+
+def test_sarif_puts_a_lost_protection_on_its_setting(survive: Survive) -> None:
+    options = "--managers 1 --workers 0 --failure deploy --baseline known.json"
+    survive({"app": {"deploy": {"replicas": 2}}}, f"{options} --update-baseline")
+
+    survive({"app": {"deploy": {"replicas": 1}}}, f"{options} --sarif out.sarif")
+
+    (result,) = json.loads(Path("out.sarif").read_text())["runs"][0]["results"]
+    line = result["locations"][0]["physicalLocation"]["region"]["startLine"]
+    assert result["ruleId"] == "protection-lost"
+    assert "replicas" in Path("site.yml").read_text().splitlines()[line - 1]

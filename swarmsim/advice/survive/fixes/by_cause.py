@@ -43,7 +43,7 @@ _SERVICE_FIXES: dict[Cause, Callable[[ServiceFixer], Iterator[Candidate]]] = {
     Cause.STOP_FIRST: replicas.stop_first,
     Cause.SLOW_RECOVERY: restarts.slow_recovery,
     Cause.KILLED: restarts.killed,
-    Cause.PROTECTION_LOST: ServiceFixer.own_advice,
+    Cause.PROTECTION_LOST: ServiceFixer.restore_setting,
     Cause.DATA_MOVED: data.data_moved,
     Cause.EMPTY_VOLUME: data.empty_volume,
     Cause.ALREADY_BROKEN: ServiceFixer.own_advice,

@@ -197,6 +197,9 @@ class ServiceFixer:
     def own_advice(self) -> Iterator[Candidate]:
         yield self.advice(self.problem.advice, "deploy")
 
+    def restore_setting(self) -> Iterator[Candidate]:
+        yield self.advice("undo the change, or accept it with --update-baseline", self.problem.keys.split()[0])
+
     def fallback_advice(self) -> Iterator[Candidate]:
         yield from self.provide_paths()
         yield self.advice("no change of the stack file is known to help; look at the run")
