@@ -217,7 +217,7 @@ PROTECTIONS = (
     ),
     Protection(
         "deploy.update_config.delay",
-        Predicate("now waits", "now wait", "for a shorter time between the steps of an update"),
+        Predicate("now waits", "now wait", "for a shorter time after each step of an update"),
         lambda own: format_duration(own.delay),
         lambda old, new: new.delay < old.delay,
     ),

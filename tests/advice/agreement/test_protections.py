@@ -129,16 +129,24 @@ SPELLED_OUT = {"deploy.update_config.delay": "10000ms", "deploy.restart_policy.c
         (HARDENED, having(HARDENED | HOST_PORT, {ORDER: None})),
         (having(PINNED, {ORDER: "start-first"}), PINNED),
         ({"deploy": {"replicas": 2}}, {"x-sim": {"role": "singleton"}}),
+        ({"image": "redis:7.4", "deploy": {"replicas": 3}}, {"image": "redis:7.4"}),
         (having(WEB, {CONSTRAINTS: ["node.hostname == w1"]}), WEB),
         ({}, {"x-sim": {"role": "job"}, "deploy": {"restart_policy": {"condition": "none"}}}),
     ],
-    ids=["spelling", "stopped", "global", "no-room", "host-port", "database", "singleton", "no-data", "job"],
+    ids=["spelling", "stopped", "global", "no-room", "host-port", "database", "singleton", "cache", "no-data", "job"],
 )
 def test_a_harmless_or_advised_change_loses_nothing(old: dict[str, Any], new: dict[str, Any], command: Command) -> None:
     record(command, {"app": old})
 
     assert lost(compared(command, {"app": new})[1]) == []
     assert planned(command, {"app": old}, {"app": new})[1] == {}
+
+
+def test_the_delay_protects_even_a_single_replica(command: Command) -> None:
+    """Docker also waits after the last step, and watches the new task meanwhile."""
+    delay = "deploy.update_config.delay"
+
+    assert planned(command, {"app": having(WEB, {delay: "20s"})}, {"app": WEB}) == (0, {delay: "warning"})
 
 
 def test_a_service_can_accept_its_losses(command: Command) -> None:
