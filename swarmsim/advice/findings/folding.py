@@ -21,9 +21,9 @@ def why_unknown(failing: Sequence[Scenario], passing: Sequence[Scenario]) -> lis
     if not failing or not passing:
         return []
     bad, good = (describe_nodes(own[0], "with") for own in (failing, passing))
-    one, several = sorted([*failing, *passing], key=lambda scenario: len(scenario.hosts))
-    small = f"--managers {one_node_options(one)['managers']} --workers 0"
-    large = f"--managers {len(several.managers)} --workers {len(several.workers)}"
+    smallest, largest = sorted([*failing, *passing], key=lambda scenario: len(scenario.hosts))
+    small = f"--managers {one_node_options(smallest)['managers']} --workers 0"
+    large = f"--managers {len(largest.managers)} --workers {len(largest.workers)}"
     return [f"There is an error on {bad}, but none on {good}.", f"Give your nodes, such as {small} or {large}."]
 
 

@@ -153,11 +153,11 @@ def has_type(kind: Any, key: str, member_type: type) -> bool:
 
 def fixed_values(kind: Any, key: str) -> list[str]:
     """Return the words that a field can have. It can also have any integer or, if it has no words, any text."""
-    words = [*map(str, text_values(kind, key))]
+    values = [*map(str, text_values(kind, key))]
     for each in _member_types(kind, key):
         members = each if isinstance(each, EnumType) else {bool: (True, False), NoneType: (None,)}.get(each, ())
-        words += [str(to_json_value(member)) for member in members]
-    return words
+        values += [str(to_json_value(member)) for member in members]
+    return values
 
 
 def field_matches(event: Any, key: str, values: tuple[str, ...], as_whole: bool) -> bool:

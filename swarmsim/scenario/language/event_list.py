@@ -30,8 +30,8 @@ def event_rows() -> list[tuple[str, str]]:
 
 
 def _field(kind: Any, key: str) -> str:
-    words = [word for word in fixed_values(kind, key) if word not in ("True", "False", "None")]
+    values = [word for word in fixed_values(kind, key) if word not in ("True", "False", "None")]
     what = holds(kind, key).name.lower()
     is_obvious = what in ("value", key.removesuffix("s"))
-    notes = [*(["list"] if is_list(kind, key) else []), *(words or ([] if is_obvious else [what]))]
+    notes = [*(["list"] if is_list(kind, key) else []), *(values or ([] if is_obvious else [what]))]
     return f"`{key}` ({', '.join(notes)})" if notes else f"`{key}`"

@@ -74,13 +74,13 @@ def _parse_time(value: Any) -> int:
 
 
 def _parse_word(kind: Any, key: str, value: Any) -> str:
-    text, holds, words = str(value), event_fields.holds(kind, key), event_fields.fixed_values(kind, key)
+    text, holds, fixed = str(value), event_fields.holds(kind, key), event_fields.fixed_values(kind, key)
     is_number = has_type(kind, key, int) and re.fullmatch(r"-?\d+", text)
-    if is_number or any(event_fields.is_match(holds, text, word) for word in words):
+    if is_number or any(event_fields.is_match(holds, text, word) for word in fixed):
         return text
-    if words or not has_type(kind, key, str):
-        close = closest_match(text, words) or closest_match(text.upper(), words)
-        usual = "an integer" if has_type(kind, key, int) else format_names(words)
+    if fixed or not has_type(kind, key, str):
+        close = closest_match(text, fixed) or closest_match(text.upper(), fixed)
+        usual = "an integer" if has_type(kind, key, int) else format_names(fixed)
         hint = f"did you mean `{close}`?" if close else f"write {usual}"
         raise ValueError(f"`{text}` never occurs in this field; {hint}")
     if type(value) not in (str, int):
@@ -124,10 +124,10 @@ def _parse_name(holds: Holds, value: Any, known: KnownNames, is_awaited: bool) -
 
 def _full_names(text: str, names: Sequence[str], noun: str) -> list[str]:
     """Return the name, or else the names that have a stack's prefix before it."""
-    found = [text] if text in names else [name for name in dict.fromkeys(names) if name.endswith(f"_{text}")]
-    if not found:
+    matches = [text] if text in names else [name for name in dict.fromkeys(names) if name.endswith(f"_{text}")]
+    if not matches:
         raise ValueError(f"unknown {noun} `{text}`; {suggest(text, names, f'the file has {format_names(names)}')}")
-    return found
+    return matches
 
 
 def _images(text: str, known: KnownNames) -> list[str]:

@@ -162,13 +162,13 @@ def refusing_row(container: ContainerSpec) -> KnownImage | None:
     if row is None or not (version := version_of(container)).is_certain or version.numbers[0] < row.since:
         return None
     # The script runs only before the image's own server, and reads the variables, but not the flags.
-    words = " ".join((*container.command, *container.args))
-    runs_script = re.match(rf"$|-|({row.keywords})(?!\S)", words) and not container.command
+    command = " ".join((*container.command, *container.args))
+    runs_script = re.match(rf"$|-|({row.keywords})(?!\S)", command) and not container.command
     folder = row.folder.replace("{major}", str(version.numbers[0]))
     is_moved = any(
         f"{name}={folder}" != text for name in row.settings for text in container.env if text.startswith(f"{name}=")
     )
-    return row if (runs_script or "docker-entrypoint.sh" in words) and not is_moved else None
+    return row if (runs_script or "docker-entrypoint.sh" in command) and not is_moved else None
 
 
 def _is_mounted(container: ContainerSpec, folder: ProgramFolder) -> bool:
