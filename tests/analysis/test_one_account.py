@@ -158,7 +158,8 @@ def test_renaming_the_nodes_changes_no_verdict(seed: int, original: swarmsim.Res
 
     history = History(trace)
     assert set(history.nodes.by_name) == set(renamed.values()), json.dumps(renamed)
-    assert summary(judge(original.scenario, trace), history) == summary(original.verdicts, original.history)
+    verdicts = original.as_if_tested().verdicts  # `judge` does not look for what was untested
+    assert summary(judge(original.scenario, trace), history) == summary(verdicts, original.history)
 
 
 @pytest.mark.parametrize("seeds", nightly.first(1, [range(12), range(12, 60)]), ids=["quick", "more"])

@@ -60,7 +60,7 @@ def test_a_name_that_matches_nothing_is_reported(make: Any, right: str, wrong: s
     result, correct = (swarmsim.run(make(name), gossip=False) for name in (wrong, right))
 
     warnings = [each.text for each in result.unused if each.kind != "scenario"]
-    [text] = [*warnings, *(verdict.seen for verdict in result.untested)]
+    [text] = [*warnings, *(str(verdict) for verdict in result.untested)]
     assert wrong in text
     assert (correct.unused, correct.untested) == ((), [])
 

@@ -157,9 +157,10 @@ def test_the_time_after_the_duration_does_not_count_as_up() -> None:
     assert run({"at": "23h", "crash": "w1", "mtbf": "1s", "for": "4h"}, expect=expect).state == "UNKNOWN"
 
 
-def test_a_rate_that_never_finds_its_target_gets_a_warning() -> None:
-    assert [warning.kind for warning in run({"kill": "web.9", "mtbf": "1h"}).unused] == ["fault"]
-    assert not run({"kill": "db", "mtbf": "12h"}, {"at": "10s", "crash": "w1"}).unused
+def test_a_rate_that_never_finds_its_target_tests_nothing() -> None:
+    assert [verdict.name for verdict in run({"kill": "web.9", "mtbf": "1h"}).untested] == ["timeline"]
+    result = run({"kill": "db", "mtbf": "12h"}, {"at": "10s", "crash": "w1"})
+    assert (result.unused, result.untested) == ((), [])
 
 
 def test_a_rate_that_never_begins_does_not_pass() -> None:

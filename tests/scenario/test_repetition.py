@@ -164,9 +164,8 @@ FLAPPING = {"at": "10s", "crash": "w1", "for": "20s", "times": 2, "every": "1m"}
 @pytest.mark.parametrize(
     ("repeated", "use", "kinds"),
     [
-        (ROLLING, {"at": "1m", "drain": "crash.target"}, ["target"]),
-        (ROLLING, {"at": "1s", "when": {"node": "crash.target", "state": "down"}, "drain": "w3"}, ["target"]),
-        (ROLLING, {"node": "crash.target", "state": "ready"}, ["target"]),
+        (ROLLING, {"at": "1m", "drain": "crash.target"}, ["repeated"]),
+        (ROLLING, {"at": "1s", "when": {"node": "crash.target", "state": "down"}, "drain": "w3"}, ["repeated"]),
         (FLAPPING, {"node": "crash.target", "state": "ready"}, ["repeated"]),
         (ROLLING, {"node": ["crash.target", "crash-2.target"], "state": "ready"}, ["repeated"]),
         (ROLLING, {"at": "crash.end", "drain": "w3"}, ["repeated"]),
@@ -175,16 +174,23 @@ FLAPPING = {"at": "10s", "crash": "w1", "for": "20s", "times": 2, "every": "1m"}
         (ROLLING, {"node": "crash.target", "state": "ready", "within": "15s", "after": "crash.end"}, []),
     ],
 )
-def test_a_bare_name_gets_a_warning_and_fails_a_strict_run_only_if_it_leaves_out_nodes(
-    repeated: dict[str, Any], use: dict[str, Any], kinds: list[str]
-) -> None:
+def test_a_bare_name_gets_a_warning(repeated: dict[str, Any], use: dict[str, Any], kinds: list[str]) -> None:
     entries, expect = ([use], []) if "at" in use else ([], [use])
 
     result = swarmsim.run(scenario(repeated, *entries, expect=expect, strict=True))
 
     assert [warning.kind for warning in result.unused] == kinds
     assert all("crash-1" in warning.text and "for_each" in warning.text for warning in result.unused)
-    assert result.passed is (kinds != ["target"])
+    assert result.passed
+
+
+def test_an_expectation_whose_bare_name_leaves_out_nodes_is_untested() -> None:
+    result = swarmsim.run(scenario(ROLLING, expect=[{"node": "crash.target", "state": "ready"}]))
+
+    [verdict] = result.untested
+    assert "crash-1" in verdict.seen
+    assert "for_each" in verdict.seen
+    assert (result.state, result.unused) == ("UNKNOWN", ())
 
 
 def test_an_entry_cannot_have_the_name_of_a_batch() -> None:

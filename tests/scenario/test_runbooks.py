@@ -58,12 +58,13 @@ def test_the_name_of_a_runbook_spans_all_nodes() -> None:
     assert not result.unused
 
 
-@pytest.mark.parametrize(("after", "passes"), [("reboot", False), ("reboot-1", True), ("reboot.end", True)])
-def test_an_expectation_must_hold_for_each_node(after: str, passes: bool) -> None:
+@pytest.mark.parametrize(("after", "state"), [("reboot", "FAIL"), ("reboot-1", "UNKNOWN"), ("reboot.end", "PASS")])
+def test_an_expectation_must_hold_for_each_node(after: str, state: str) -> None:
+    """The first reboot is that of w1, which does not test the database on w2."""
     db = {"image": "db:1", "deploy": {"placement": {"constraints": ["node.hostname == w2"]}}}
     expect = [{"restored_within": "20s", "after": after}]
 
-    assert run(runbook(DRAIN, REBOOT, ACTIVATE, every="2m"), services={"db": db}, expect=expect).passed is passes
+    assert run(runbook(DRAIN, REBOOT, ACTIVATE, every="2m"), services={"db": db}, expect=expect).state == state
 
 
 def test_a_recovery_cannot_be_timed_from_the_start_of_a_whole_runbook() -> None:
@@ -110,20 +111,19 @@ def test_the_target_of_another_step_is_the_same_node() -> None:
 
 
 @pytest.mark.parametrize(
-    ("steps", "after", "warning"),
+    ("steps", "after", "state"),
     [
-        ([DRAIN, REBOOT, ACTIVATE], {}, ""),
-        ([DRAIN, REBOOT, ACTIVATE], {"after": "reboot.end"}, "remove `after`"),
-        ([DRAIN, {"wait": "10s", "activate": "each"}, REBOOT], {}, "`reboot` missed"),
+        ([DRAIN, REBOOT, ACTIVATE], {}, "PASS"),
+        ([DRAIN, REBOOT, ACTIVATE], {"after": "reboot"}, "PASS"),
+        ([DRAIN, {"wait": "10s", "activate": "each"}, REBOOT], {"after": "reboot"}, "UNKNOWN"),
     ],
 )
 def test_a_fault_does_not_miss_a_node_that_was_drained_for_it(
-    steps: list[dict[str, Any]], after: dict[str, str], warning: str
+    steps: list[dict[str, Any]], after: dict[str, str], state: str
 ) -> None:
     result = run(runbook(*steps, every="2m"), expect=[{"restored_within": "20s", **after}], strict=True)
 
-    assert warning in "".join(item.text for item in result.unused)
-    assert result.passed is (not warning)
+    assert (result.state, result.unused) == (state, ())
 
 
 def test_a_step_that_never_fires_stops_the_runbook() -> None:

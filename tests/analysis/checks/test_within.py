@@ -208,8 +208,9 @@ def test_a_partition_of_the_only_manager_is_related_to_its_peers(what: dict[str,
     first = [{"at": "9s", "partition": "w1", "name": "first"}] if peer == "w4" else []
     timeline = [*first, {"at": "12s", "partition": "m1", "peers": peer}]
     cluster = {"managers": 1, "workers": 4, "nodes": {name: {"availability": "drain"} for name in ("m1", "w4")}}
+    expect = {**what, "within": "1s", "after": "10s", "nothing_happens": peer == "w1"}
 
-    verdict = first_verdict(timeline, {**what, "within": "1s", "after": "10s"}, cluster=cluster, duration="60s")
+    verdict = first_verdict(timeline, expect, cluster=cluster, duration="60s")
 
     assert verdict.state == state
 

@@ -213,7 +213,7 @@ STALL = {"at": "10s", "disk": "m1", "is": "stalled", "for": "3m"}
 
 @pytest.mark.parametrize("keys", [{"from": "steady"}, {"from": "20s", "until": "30s"}])
 def test_a_leader_that_cannot_commit_is_a_caveat(keys: Data) -> None:
-    result = run([STALL], {"leader": "any", **keys})
+    result = run([STALL], {"leader": "any", "nothing_happens": True, **keys})
 
     assert result.passed
     assert result.verdicts[0].caveat == "m1 could not commit for 180.0 s from 10.0 s, because of `disk m1: stalled`"

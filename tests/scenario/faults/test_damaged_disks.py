@@ -78,7 +78,7 @@ def test_a_running_manager_does_not_notice_corruption(part: str) -> None:
         scenario({**CORRUPTED, "what": part}, {"at": "corrupt + 5s", "scale": "web", "replicas": 5}), 1
     )
 
-    assert result.passed, result.verdicts
+    assert result.as_if_tested().passed, result.verdicts
     assert not events_of(result, ManagerStopped)
 
 
@@ -301,7 +301,7 @@ def test_a_host_that_is_in_a_swarm_cannot_join_one() -> None:
 
     result = swarmsim.run(scenario(refused, {"at": "early + 5s", "wipe": "m3", "what": "swarm"}), seed=1)
 
-    assert result.passed, result.verdicts
+    assert result.as_if_tested().passed, result.verdicts
 
 
 def test_a_running_manager_does_not_notice_that_its_log_was_deleted() -> None:
@@ -311,7 +311,7 @@ def test_a_running_manager_does_not_notice_that_its_log_was_deleted() -> None:
 
     result = swarmsim.run(scenario(wipe, more), seed=1)
 
-    assert result.passed, result.verdicts
+    assert result.as_if_tested().passed, result.verdicts
     assert not result.cluster.hosts["m3"].disk.peek("raft")
     assert not events_of(result, ProcessPanicked)
 
