@@ -165,6 +165,7 @@ def _error_texts(scenario: Scenario, history: History) -> Iterator[Unused]:
         messages = [re.sub(r"\d", "", message) for message in messages]
         for part in map(str.strip, re.split(r"[;()]", re.sub(r"\d", "", e.error))):
             if not any(part in message for message in messages):
-                reason = f"no pending task had this error, and the scheduler has no such message{_hint(part, messages)}"
+                hint = _hint(part, (message.partition(" on  node")[0].strip() for message in messages))  # no count
+                reason = f"no pending task had this error, and the scheduler has no such message{hint}"
                 yield Unused(EXPECTATION, e.text, reason, e.line)
                 break

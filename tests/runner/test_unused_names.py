@@ -65,6 +65,13 @@ def test_a_name_that_matches_nothing_is_reported(make: Any, right: str, wrong: s
     assert (correct.unused, correct.untested) == ((), [])
 
 
+@pytest.mark.parametrize("wrong", ["insufficient resorces", "insufficient resorces on 2 nodes"])
+def test_the_hint_for_a_misspelled_error_is_part_of_the_real_error(wrong: str) -> None:
+    [verdict] = swarmsim.run(scenario(expect=pending(wrong)), gossip=False).untested
+
+    assert "`insufficient resources`" in verdict.seen
+
+
 def test_a_label_that_resembles_none_that_is_read_gets_no_warning() -> None:
     result = swarmsim.run(scenario({"nodes": ZONES | {"m1": {"labels": {"owner": "ops"}}}}, IN_ZONE_A), gossip=False)
 
