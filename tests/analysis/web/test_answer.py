@@ -60,8 +60,8 @@ def test_a_service_that_was_scaled_down_in_an_outage_is_not_called_back():
 @pytest.mark.parametrize(
     ("service", "warning"),
     [
-        ({"image": "postgres:16"}, "data lost: db.1"),
-        ({"image": "postgres:16", "volumes": ["data:/var/lib/postgresql/data"]}, "data left behind: db.1"),
+        ({"image": "postgres:16"}, "db started without its data: no volume"),
+        ({"image": "postgres:16", "volumes": ["data:/var/lib/postgresql/data"]}, "volume data stayed on w1"),
         ({"image": "nginx:1.27"}, ""),
     ],
 )
