@@ -94,7 +94,7 @@ _JSON_KEYS = {
 _OTHER_JSON_KEYS = {
     "run json": {"outcome", "findings", "disabled", "unused", "downtime", "error", "again", "caveats", "causes"}
     | {"failures", "outages", "entry_points", "causes_by_entry"},
-    "test json": {"broken_rules", "disabled", "unused"},
+    "test json": {"broken_rules", "disabled", "unused", "untested_components"},
     "explore json": {"disabled", "situations", "unused", "write_faults", "components"},
     "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed", "data_places"}
     | {"roles", "dependencies", "entry_points", "assumptions", "update_alternatives", "file_kind", "swarmsim"}
@@ -102,7 +102,7 @@ _OTHER_JSON_KEYS = {
     | {"fail_on", "protections"},
     "plan json": {"from", "nodes", "seeds", "state", "duration", "entry_points", "findings", "assumptions", "warnings"}
     | {"again", "file_kind", "swarmsim", "requests", "undo", "docker_exit_code", "shape", "one_node", "not_checked"}
-    | {"now", "one_manager"},
+    | {"now", "one_manager", "docker_client"},
     "sweep json": {"runs"},
 }
 #: Top-level keys that identify a scenario, a stack file or a file for `--nodes`, whatever the file is called.

@@ -19,6 +19,7 @@ import pytest
 from swarmsim.cli.commands.output import Outputs, write_numbered
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import note_input, tracking_inputs
+from swarmsim.tools.suite.reports import as_json
 from tests.support.command import Command
 from .conftest import FILES, TESTDATA
 
@@ -160,6 +161,18 @@ def test_a_report_is_replaced_only_by_its_own_kind_whatever_its_name(command: Co
     assert command(f"{WRITERS[kind]} report.yaml").code in (0, 1)
 
     assert replaced_by("report.yaml") == same_kinds(kind)
+
+
+def test_plan_replaces_its_own_json_report(command: Command) -> None:
+    plan = "plan app.yml --from app.yml --managers 1 --workers 0 --json plan.json"
+
+    assert [command(plan).code for _ in range(2)] == [0, 0]
+
+
+def test_a_report_that_names_untested_components_is_replaced(command: Command) -> None:
+    Path("report.json").write_text(as_json([], ["Idle"]))
+
+    assert replaced_by("report.json") == same_kinds("test json")
 
 
 @pytest.mark.parametrize("file", sorted((TESTDATA / "earlier-outputs").iterdir()), ids=lambda file: file.name)
