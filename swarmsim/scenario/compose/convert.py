@@ -118,6 +118,7 @@ class Converter:
     )
     depends_on_as_needs: bool = False  # a service exits while a service that it `depends_on` is not serving
     missing_files: list[str] = field(default_factory=list)
+    is_only_in_override: Callable[[str], bool] = lambda service: False
 
     def services(self) -> tuple[ServiceSpec, ...]:
         return tuple(self.service(name) for name in self.config.services)
@@ -396,9 +397,11 @@ class _ServiceConverter:
         except ValueError as error:
             # This message has no service prefix, because the client checks all images first.
             hint = "write image: nginx:1.27"
+            if "image" not in self.keys and self.converter.is_only_in_override(self.name):
+                hint = "only the override has this service, so rename or remove it there"
             services_with_image = [name for name, keys in self.converter.config.services.items() if keys.get("image")]
             if not text and (close := closest_match(self.name, services_with_image)):  # probably a typo in an override
-                hint += f", or did you mean {close}?"
+                hint += f"; did you mean {close}?"
             message = f"invalid image reference for service {self.name}: {error}; {hint}"
             self.converter.report((*self.path, "image"), message)
             return text

@@ -240,6 +240,7 @@ class Stack:
     def _converter(self, loaded: LoadedSources) -> Converter:
         converter = Converter(loaded.config, self._naming, loaded.stand_in, loaded.report, self._warn)
         converter.depends_on_as_needs = self._depends_on_as_needs
+        converter.is_only_in_override = loaded.is_only_in_override
         return converter
 
     def _warn(self, *texts: str) -> None:
@@ -270,6 +271,10 @@ class LoadedSources:
     def source_of(self, path: KeyPath) -> Source:
         """Return the source in which most leading keys of the path exist. In a tie, the last source wins."""
         return max(reversed(self.sources), key=lambda source: source.depth(path))
+
+    def is_only_in_override(self, service: str) -> bool:
+        path = ("services", service)
+        return self.sources[0].depth(path) < len(path)
 
     def report(self, path: KeyPath, text: str) -> None:
         self.source_of(path).report(path, text)

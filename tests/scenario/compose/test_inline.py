@@ -196,6 +196,15 @@ def test_a_misspelt_service_in_the_overlay_gets_a_suggestion(tmp_path: Path) -> 
     assert "did you mean web?" in problem.text
 
 
+@pytest.mark.parametrize(("base", "needs_image"), [("jobs: {image: i}", False), ("worker: {}", True)])
+def test_an_image_is_advised_only_for_a_service_of_the_first_file(base: str, needs_image: bool, tmp_path: Path) -> None:
+    with pytest.raises(ScenarioError) as error:
+        load_with_overlay(tmp_path, f"services: {{{base}}}\n", "services:\n  worker: {deploy: {replicas: 2}}\n")
+
+    (problem,) = error.value.problems
+    assert ("write image" in problem.text, "rename or remove" in problem.text) == (needs_image, not needs_image)
+
+
 def test_side_files_of_the_overlay_are_relative_to_the_scenario(tmp_path: Path) -> None:
     (tmp_path / "sub").mkdir()
     (tmp_path / "sub" / "shop.yml").write_text("services: {web: {image: nginx}}\n")
