@@ -2,7 +2,7 @@
 
 Without `--fail-on`, each of them fails for a service that the baseline has, and so does a lost protection. A baseline
 from before 0.13.0 has no protections, and against it only errors fail by default. Any outage that is no error must also
-show with further seeds.
+show with further seeds. Recording tries those seeds too, so that the baseline knows the outages that only some show.
 
 The report also says where the data was. A service that now looks for it in another place is a new finding, and
 so is a version that cannot open that data.
@@ -23,7 +23,7 @@ import json
 import math
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
-from itertools import count, starmap
+from itertools import starmap
 from typing import Any, NamedTuple
 
 from swarmsim.advice.findings.protections import CONSTRAINTS, ORDER, PARALLELISM, Settings, lost_protections
@@ -83,11 +83,22 @@ class Damage(NamedTuple):
         """Return whether it is no worse. Even the shortest time down is worse than none."""
         return not self.is_worse_than(old) and (old.down > 0 or not self.down)
 
+    def as_json(self) -> dict[str, Any]:
+        down, longest = (None if math.isinf(time) else time for time in (self.down, self.longest))
+        times = {"down": down, "back_after": longest}
+        return {"kind": self.kind, **times, "severe": self.severe, "in_updates": self.in_updates}
+
+    @classmethod
+    def from_json(cls, keys: Mapping[str, Any]) -> Damage:
+        return _outage(keys["kind"], keys)._replace(severe=bool(keys["severe"]), in_updates=bool(keys["in_updates"]))
+
 
 #: Keyed by the cause and the service's short name, as in the JSON report.
 Damages = Mapping[tuple[str, str], Damage]
 #: What the failure cases of one kind did to a service, keyed by their prefix and its short name.
 Outages = Mapping[tuple[str, str], list[Damage]]
+#: What only the further seeds showed, with the keys of `Damages`.
+RareDamages = Mapping[tuple[str, str], list[Damage]]
 
 
 class Baseline(NamedTuple):
@@ -102,6 +113,8 @@ class Baseline(NamedTuple):
     outages: Outages
     one_node_outages: Outages
     protections: Mapping[str, Settings | None] | None  # by short name; None in a file of an earlier version
+    rare: RareDamages
+    one_node_rare: RareDamages
 
     def not_tried_in(self, report: Report) -> list[str]:
         """Return the failure cases that the baseline loses if it is replaced by the report."""
@@ -109,8 +122,42 @@ class Baseline(NamedTuple):
         return [name for name in self.failures if name not in tried]
 
 
-def baseline_as_json(report: Report) -> dict[str, Any]:
-    return report_as_json(report) | {KIND_KEY: "survive baseline"}
+def baseline_as_json(report: Report, surveyor: Surveyor) -> dict[str, Any]:
+    """Return the JSON report, and what further seeds add to it. That runs every kind of failure again."""
+    data, main = report_as_json(report), report.largest
+    data["rare_outages"] = list(_rare_outages(main, surveyor))
+    if main.other is not None:
+        data["one_node"]["rare_outages"] = list(_rare_outages(main.other, surveyor))
+    return data | {KIND_KEY: "survive baseline"}
+
+
+def _rare_outages(report: Report, surveyor: Surveyor) -> Iterator[dict[str, Any]]:
+    """Yield the outages that are new or worse with one of the seeds that `_due_to_chance` uses."""
+    if not report.survey.rows:
+        return
+    known = _damages(failures_and_findings(report))
+    kinds = {row.failure.prefix for row in report.survey.rows}
+    for seed in _further_seeds(report):
+        again = _repeat(report, surveyor, kinds, seed)
+        for (cause, service), damage in _damages(failures_and_findings(again)).items():
+            previous = known.get((cause, service))
+            if damage.cases and (previous is None or damage.is_worse_than(previous)):
+                yield {"cause": cause, "service": service, "seed": seed, **damage.as_json()}
+
+
+def _further_seeds(report: Report) -> range:
+    first = max(report.seeds) + 1
+    return range(first, first + _FURTHER_SEEDS)
+
+
+def _repeat(report: Report, surveyor: Surveyor, kinds: Collection[str], seed: int) -> Report:
+    """Try some kinds of failure with another seed."""
+
+    def choose(scenario: Scenario, placement: Placement) -> list[FailureCase]:
+        return [case for case in surveyor.choose(scenario, placement) if case.prefix in kinds]
+
+    again = replace(surveyor, seeds=[seed], choose=choose).survey(report.survey.start.spec.load)
+    return Report(again, report.seeds, report.policy)
 
 
 def read_baseline(path: str) -> Baseline | None:
@@ -139,7 +186,10 @@ def read_baseline(path: str) -> Baseline | None:
         if "protections" in report:
             settings = {name: None if k is None else Settings.from_json(k) for name, k in report["protections"].items()}
         known = {*kinds, *tried}
-        return Baseline(damages, places, known, causes, one_node, failures, fail_on, all_seeds, *outages, settings)
+        rare = _rare_damages(report), _rare_damages(report.get("one_node") or {})
+        return Baseline(
+            damages, places, known, causes, one_node, failures, fail_on, all_seeds, *outages, settings, *rare
+        )
     except FileNotFoundError:
         return None
     except OSError as error:
@@ -166,6 +216,11 @@ def _damages(report: Mapping[str, Any], without: list[Shape] | None = None) -> D
                 cases=tuple(starmap(_outage, impacts.items())),
             )
     return damages
+
+
+def _rare_damages(report: Mapping[str, Any]) -> RareDamages:
+    rows = report.get("rare_outages", ())
+    return group_pairs(((row["cause"], row["service"]), Damage.from_json(row)) for row in rows)
 
 
 def _outage(failure: str, impact: Mapping[str, Any]) -> Damage:
@@ -215,7 +270,8 @@ def compare(report: Report, baseline: Baseline, surveyor: Surveyor) -> None:
         _follow(one_node.survey, main.survey)
         missing.append("the swarm of one node")
     elif one_node is not None and baseline.one_node is not None and one_node.survey.ready_after is not None:
-        _judge(one_node, baseline._replace(damages=baseline.one_node, outages=baseline.one_node_outages), surveyor)
+        own = baseline._replace(damages=baseline.one_node, outages=baseline.one_node_outages)
+        _judge(one_node, own._replace(rare=baseline.one_node_rare), surveyor)
     moved = moved_data(main.survey.scenario, baseline.places) if baseline.places is not None else ()
     _add_comparison(main, [*moved, *_lost_protections(main, baseline)])
     if baseline.protections is None:
@@ -265,7 +321,7 @@ def _judge(report: Report, baseline: Baseline, surveyor: Surveyor) -> None:
             _fail(symptom.trial, symptom.problem, report)
     outages = [s for s in changed if s.fails and is_timed(s.problem.cause) and not _is_error(report, s)]
     for key in _due_to_chance(report, baseline, surveyor, outages):
-        survey.symptoms[key].fails = False
+        survey.symptoms[key].fails, survey.symptoms[key].baseline = False, ""
         what = f"{key[0]} of {report.subject(survey.symptoms[key])}"
         survey.warn(f"{what} is taken for chance, because further seeds give the result of the baseline")
     survey.pass_unless_failing()
@@ -290,14 +346,12 @@ def _due_to_chance(report: Report, baseline: Baseline, surveyor: Surveyor, outag
     def is_open(key: SymptomKey) -> bool:
         return sum(results[key]) < _NEEDED_SEEDS and results[key].count(False) <= _FURTHER_SEEDS - _NEEDED_SEEDS
 
-    def choose(scenario: Scenario, placement: Placement) -> list[FailureCase]:
-        kinds = {kind_of(name).prefix for key in keys for name in report.survey.symptoms[key].failures}
-        return [case for case in surveyor.choose(scenario, placement) if case.prefix in kinds]
-
-    seeds = count(max(report.seeds) + 1)
+    seeds = iter(_further_seeds(report))
     while keys := list(filter(is_open, results)):
-        again = replace(surveyor, seeds=[next(seeds)], choose=choose).survey(report.survey.start.spec.load)
-        _compare_symptoms(Report(again, report.seeds, report.policy), baseline)
+        kinds = {kind_of(name).prefix for key in keys for name in report.survey.symptoms[key].failures}
+        repeated = _repeat(report, surveyor, kinds, next(seeds))
+        _compare_symptoms(repeated, baseline)
+        again = repeated.survey
         has_failed = again.ready_after is None or any(trial.state == "ERROR" for trial in again.trials)
         for key in keys:
             results[key].append(has_failed or (key in again.symptoms and again.symptoms[key].baseline != "unchanged"))
@@ -315,9 +369,11 @@ def _compare_symptoms(report: Report, baseline: Baseline) -> None:
         key = cause, report.short_name(service)
         previous = damages.get(key)
         is_error = _is_error(report, symptom)
+        is_rare = any(not current[key].is_worse_than(old) for old in baseline.rare.get(key, ()))
+        is_in_failures = may_lack_findings and _is_known_outage(symptom, key[1], current_outages, outages)
         if cause is Cause.NO_MANAGER and not symptom.problem.weight and (Cause.QUORUM_LOST, "") in damages:
             symptom.baseline = "unchanged"  # a mere risk, which follows from the known loss of the quorum
-        elif may_lack_findings and not is_error and _is_known_outage(symptom, key[1], current_outages, outages):
+        elif not is_error and (is_rare or is_in_failures):
             symptom.baseline = "unchanged"
         elif previous is None:
             symptom.baseline = "new"
@@ -383,7 +439,7 @@ def _lost_protections(report: Report, baseline: Baseline) -> Iterator[ServicePro
         if down and not was_down and {ORDER, PARALLELISM} & set(keys):
             details.append(f"An update now takes {short_name} down for {format_length(down)}.")
         names = join_and([key.rpartition(".")[2] for key in keys], len(keys))
-        several = Predicate("has lost", "have lost", f"the protection of {names}")
+        several = Predicate("is", "are", f"less protected after changes to {names}")
         yield ServiceProblem.stating(
             Cause.PROTECTION_LOST,
             name,

@@ -14,6 +14,7 @@ from swarmsim.advice.findings.excerpts import as_mapping, diff, excerpt, written
 from swarmsim.advice.findings.finding import LEVELS, Finding, Fix, Level, counts
 from swarmsim.advice.findings.folding import DEPENDS_ON_NODES, folded_errors
 from swarmsim.advice.findings.grouping import MAX_NAMES
+from swarmsim.advice.findings.protections import PROTECTIONS
 from swarmsim.advice.findings.ranking import Harm
 from swarmsim.advice.findings.text import in_full
 from swarmsim.blocks import Excerpt
@@ -99,7 +100,8 @@ def total_counts(report: Report) -> str:
 def verdict(report: Report) -> str:
     """Return the summary line, such as `FAIL: 2 errors, 4 warnings`."""
     survey = report.survey
-    shown = [group.symptoms for group in all_groups(report) if not group.is_folded]
+    groups = [group for group in all_groups(report) if not group.is_folded]
+    shown = [group.symptoms for group in groups]
     known = sum(all(symptom.baseline == "unchanged" for symptom in symptoms) for symptoms in shown)
     remarks = (
         (known, f"{known} in the baseline"),
@@ -113,13 +115,27 @@ def verdict(report: Report) -> str:
     )
     if remark:
         summary += f" ({remark})"
+    down = [symptom for symptoms in shown for symptom in symptoms if symptom.stays_down]
+    regressions = [group for group in groups if group.symptoms[0].fails and group.symptoms[0].baseline]
+    if regressions:
+        first = min(regressions, key=lambda group: group.symptoms[0].problem.cause is not Cause.PROTECTION_LOST)
+        summary = f"{_regression(*first)}; {summary}"
+        down = [symptom for symptom in down if symptom.baseline != "unchanged" and symptom not in first.symptoms]
     parts = (
         summary,
-        what_stays_down(report, [symptom for symptoms in shown for symptom in symptoms if symptom.stays_down]),
+        what_stays_down(report, down),
         folded_errors(report.other_nodes, findings(report, is_folded=True)),
         DEPENDS_ON_NODES if report.why_unknown else report.caveat,
     )
     return f"{report.state}: {'; '.join(filter(None, parts))}"
+
+
+def _regression(report: Report, symptoms: Sequence[Symptom]) -> str:
+    """Say what fails against the baseline. The message on a single lost protection lacks the setting, so add it."""
+    problem = symptoms[0].problem
+    lost = [row.key for row in PROTECTIONS if row.key in problem.keys.split()]
+    is_single = problem.cause is Cause.PROTECTION_LOST and len(lost) == 1
+    return message(report, symptoms) + (f" ({lost[0].rpartition('.')[2]})" if is_single else "")
 
 
 def level(report: Report, symptom: Symptom) -> Level:

@@ -26,7 +26,10 @@ Times are in seconds, and `null` means never.
   `why_unreachable` and `unreachable_seed`.
 - `fail_on`: the categories that `--fail-on` named.
 - `failure_kinds`, `causes`: the kinds of failure case and the causes that this version knows. A service of a finding
-  has no `baseline` key if the baseline does not list its cause or the kind of its `failure`.
+  has no `baseline` key if the baseline does not list its cause or the kind of its `failure`, or if it is
+  taken for chance.
+- `rare_outages`: only in a baseline, the outages that four further seeds add. Each has its `cause`, `service`, `seed`,
+  `kind` of failure, `down` and `back_after`, and says whether it is `severe` and happens `in_updates`.
 - `entry_points`: each has a `name` and the services that it goes `through`. Its `down`, `longest_unreachable`,
   `total_unreachable` and `why_unreachable` are given by failure case.
 - `roles`, `dependencies`, `data_places`: what each service is, what it needs, and where its data is.

@@ -30,6 +30,7 @@ from .unused_options import warn_of_unused
 
 if TYPE_CHECKING:
     from swarmsim.advice.survive.baseline import Baseline
+    from swarmsim.advice.survive.findings import Surveyor
     from swarmsim.advice.survive.report import Report
     from swarmsim.scenario.compose.findings import Category
     from swarmsim.scenario.loader import Scenario
@@ -146,7 +147,8 @@ def survive(
         if fix is not None:
             examination.write_override(report, fix)
         if baseline is not None and update_baseline:
-            _write_baseline(report, old_baseline, baseline, outputs)
+            with runs_on(dask, jobs):
+                _write_baseline(report, surveyor, old_baseline, baseline, outputs)
             accept_all(report)
         if fix is not None and report.with_override is not None:
             outputs.write("override", [report.override_text([file, *overrides.over], fix, overrides.stack)])
@@ -222,13 +224,13 @@ def _load_baseline(path: str | None, update: bool) -> Baseline | None:
     return baseline
 
 
-def _write_baseline(report: Report, old: Baseline | None, path: str, outputs: Outputs) -> None:
+def _write_baseline(report: Report, surveyor: Surveyor, old: Baseline | None, path: str, outputs: Outputs) -> None:
     from swarmsim.advice.survive.baseline import baseline_as_json
 
     if old is not None and report.survey.ready_after is None:
         echo(f"warning: {path} was not updated, because the stack does not come up and no failure was tried")
         return
-    outputs.write_json("survive baseline", baseline_as_json(report))
+    outputs.write_json("survive baseline", baseline_as_json(report, surveyor))
     echo(f"{path} written; from now on, lost protections and findings that are new or worse fail")
     if old is not None and (dropped := old.not_tried_in(report)):
         echo(f"warning: {path} no longer has the cases that this run did not try: {join_and(dropped, 3)}")

@@ -204,8 +204,44 @@ def test_an_outage_that_depends_on_the_seed_does_not_fail(command: Command, monk
         command(f"{survive} --seeds {seed} --json out.json")
         is_hit[seed] = bool(json.loads(Path("out.json").read_text())["findings"])
     spared, hit = (next(seed for seed in is_hit if is_hit[seed] is wanted) for wanted in (False, True))
-    command(f"{survive} --seeds {spared} --baseline known.json --update-baseline")
+    command(f"{survive} --seeds {spared} --json known.json")  # unlike a recording, this tries no further seeds
 
-    assert command(f"{survive} --seeds {hit} --baseline known.json").code == 0
+    ran = command(f"{survive} --seeds {hit} --baseline known.json")
+    assert (ran.code, "new or worse" in ran.text) == (0, False)
     monkeypatch.setattr(baseline, "_due_to_chance", lambda *_: [])
     assert command(f"{survive} --seeds {hit} --baseline known.json").code == 1
+
+
+def test_a_baseline_knows_the_outages_that_only_further_seeds_show(command: Command) -> None:
+    """Only with some seeds are both replicas down at once."""
+    update = {"order": "start-first", "failure_action": "rollback", "monitor": "90s", "delay": "10s"}
+    web = having(WEB, {"deploy.replicas": 2, "deploy.update_config": update})
+    options = "--managers 3 --workers 2 --failure late-crash --jobs 1"
+
+    def survive(service: dict[str, Any], more: str) -> int:
+        return command(f"survive {write('site.yml', {'app': service})} {options} {more}").code
+
+    is_hit = {}
+    for seed in range(1, 13):
+        survive(web, f"--seeds {seed} --json out.json")
+        is_hit[seed] = bool(json.loads(Path("out.json").read_text())["findings"])
+    spared = next(seed for seed in range(1, 9) if not is_hit[seed] and is_hit[seed + 1])
+    survive(web, f"--seeds {spared} --baseline known.json --update-baseline")
+
+    assert survive(web, f"--seeds {spared + 1} --baseline known.json --json out.json") == 0
+    assert findings_of(json.loads(Path("out.json").read_text()))["slow-rollback", "app"]["baseline"] == "unchanged"
+
+    slower = having(web, {"deploy.replicas": 1, "x-sim.start": "20s"})
+    survive(slower, f"--seeds {spared} --baseline known.json --json out.json")
+    assert findings_of(json.loads(Path("out.json").read_text()))["slow-rollback", "app"]["fails"]
+
+
+@pytest.mark.parametrize("restart", [{"max_attempts": 3}, {"max_attempts": 3, "condition": "on-failure"}])
+def test_the_last_line_starts_with_what_was_lost(restart: dict[str, Any], command: Command) -> None:
+    record(command, {"app": WEB, "db": PINNED}, "--failure gone:w1")
+    new = write("new.yml", {"app": having(WEB, {"deploy.restart_policy": restart}), "db": PINNED})
+
+    last = command(f"survive {new} {NODES} --failure gone:w1 --baseline known.json").out.splitlines()[-1]
+
+    assert last.startswith("FAIL: app ") and "db" not in last
+    assert all(key in last.partition(";")[0] for key in restart)

@@ -149,4 +149,4 @@ def test_the_workflow_with_a_baseline_fails_for_a_lost_protection(tmp_path: Path
     assert run_job() == (0, [])
 
     (tmp_path / "fixes.yml").write_text("services: {web: {deploy: {replicas: 1}}}")
-    assert run_job() == (1, ["one-replica"])
+    assert run_job() == (1, ["protection-lost", "one-replica"])
