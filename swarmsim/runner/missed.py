@@ -59,7 +59,7 @@ def find_missed(
     yield from _ended_at_early_moment(scenario, history, bound)
     too_early = {item.subject for item in early}
     entries = [action for action in history.entries.actions if not action.error and action.label not in too_early]
-    missed = next(_missed_faults(scenario, history, bound), "")
+    missed = next(_missed_faults(scenario, history, bound), None)
     for source, e in zip(scenario.expect, bound, strict=True):
         verdict = passed.get((e.text, e.line))
         if verdict is None or e.subject in ("convergence", "violates") or e.expected == _ANY_COUNT:
@@ -71,7 +71,12 @@ def find_missed(
             needs_more = e.subject == "event" or e.property in ("lost", "uptime")  # than an entry in its period
             is_tested = not needs_more and _is_tested(e, _in_period(e, entries), scenario, history)
         elif early or (missed and e.subject == "service"):
-            reason = f"`{early[0].subject}` began too early: {early[0].reason}" if early else missed
+            if early:
+                reason = f"`{early[0].subject}` began too early: {early[0].reason}"
+            elif missed:
+                label, fault, names = missed
+                own = [name for name in names if name in e.names] or names
+                reason = f"`{label}` {_describe_miss(fault, own, scenario, history)}; {_IF_INTENDED}"
             downtimes = history.unreachable if e.property == REACHABLE_WITHIN else history.downtime
             had_outage = any(downtimes[name].outages for name in e.names if name in downtimes)
             is_tested = had_outage or _is_tested(e, entries, scenario, history)
@@ -202,8 +207,10 @@ def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> 
     return f"no replica was lost in its period; add a fault such as kill: one of SERVICE; {_IF_INTENDED}"
 
 
-def _missed_faults(scenario: Scenario, history: History, expectations: Sequence[BoundExpectation]) -> Iterator[str]:
-    """Describe each fault that hit no watched node and touched no tested service."""
+def _missed_faults(
+    scenario: Scenario, history: History, expectations: Sequence[BoundExpectation]
+) -> Iterator[tuple[str, TimelineAction, list[str]]]:
+    """Yield each fault that hit no watched node and touched no tested service, with its label and those services."""
     of_services = [e for e in expectations if e.subject == "service"]
     if all(e.nothing_happens for e in of_services):
         return
@@ -224,7 +231,7 @@ def _missed_faults(scenario: Scenario, history: History, expectations: Sequence[
             continue
         if any(_touches(fault, [*names, *counted], history) for fault in faults):
             continue
-        yield f"`{label}` {_describe_miss(faults[0], names, scenario, history)}; {_IF_INTENDED}"
+        yield label, faults[0], names
 
 
 def _tested_services(scenario: Scenario, history: History, of_services: Sequence[BoundExpectation]) -> list[str]:

@@ -45,6 +45,17 @@ def test_a_fault_that_hits_no_replica_of_the_service_tests_nothing(expect: Data)
     assert run(expect | ACCEPTED, MISS).passed
 
 
+def test_the_advice_for_a_fault_that_missed_names_the_service_of_each_expectation() -> None:
+    services = {"db": SERVICES["db"], "cache": SERVICES["db"]}
+    expect = [{"service": name, "running": 1} for name in services]
+    scenario = swarmsim.Scenario(cluster=SWARM["cluster"], services=services, timeline=[MISS], expect=expect)
+
+    verdicts = swarmsim.run(scenario, gossip=False).untested
+
+    for name, verdict in zip(services, verdicts, strict=True):
+        assert f"node running {name}.1" in verdict.seen
+
+
 def test_a_fault_that_missed_is_harmless_if_another_tests_the_expectation() -> None:
     result = run(RESTORED, MISS, KILL)
 
