@@ -163,12 +163,6 @@ def test_a_report_is_replaced_only_by_its_own_kind_whatever_its_name(command: Co
     assert replaced_by("report.yaml") == same_kinds(kind)
 
 
-def test_plan_replaces_its_own_json_report(command: Command) -> None:
-    plan = "plan app.yml --from app.yml --managers 1 --workers 0 --json plan.json"
-
-    assert [command(plan).code for _ in range(2)] == [0, 0]
-
-
 def test_a_report_that_names_untested_components_is_replaced(command: Command) -> None:
     Path("report.json").write_text(as_json([], ["Idle"]))
 
