@@ -55,7 +55,7 @@ MEMBERS = {
     "PointGroup": "state points scenario",
     "Trace": "events of chain lines digest",
     "ServedSwarm": "docker_host environ run inject heal pause resume step run_for set_speed now running containers "
-    "now_seconds result settle save close",
+    "now_seconds result settle save close start_controller",
     "Placement": "choose",
     "NodeInfo": "memory_bytes nano_cpus active active_by_service tasks node",
     "RestartSupervisor": "delay_of refusal",

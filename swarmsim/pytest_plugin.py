@@ -313,6 +313,12 @@ def docker_swarm(
         del request.node.stash[_SERVED]
 
 
+@pytest.hookimpl(trylast=True)  # after the test function, and only if that has not failed
+def pytest_runtest_call(item: pytest.Item) -> None:
+    if _SERVED in item.stash and (failures := item.stash[_SERVED][0].failures_at_end()):
+        pytest.fail("\n".join(line for verdict in failures for line in (str(verdict), *verdict.details)), pytrace=False)
+
+
 @pytest.hookimpl(hookwrapper=True)  # the newer `wrapper` would stop every pytest run with pluggy 1.0
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
     """Add to the report of a failed `docker_swarm` test what happened in the swarm, and how to replay it."""

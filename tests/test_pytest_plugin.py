@@ -158,3 +158,56 @@ def test_a_mistake_in_a_scenario_shows_only_the_frames_of_the_test(project: Path
 
     assert "test_own.py:3: ScenarioError" in out
     assert "loader.py" not in out
+
+
+FIXTURE_TESTS = """
+import sys
+import docker, pytest
+
+pytestmark = pytest.mark.swarmsim("good.yaml")
+WEB = "import docker, time; web = docker.from_env().services.get('web'); "
+
+def scale(count):
+    docker.from_env().services.get("web").scale(count)
+
+def test_kept(docker_swarm):
+    docker_swarm.step("30s")
+
+def test_broken(docker_swarm):
+    docker_swarm.step("30s")
+    scale(2)
+
+def test_only_waited(docker_swarm):
+    test_broken(docker_swarm)
+    docker_swarm.settle()
+
+def test_judged(docker_swarm):
+    test_broken(docker_swarm)
+    assert not docker_swarm.settle().passed
+
+def test_judged_too_early(docker_swarm):
+    assert docker_swarm.settle().passed
+    scale(2)
+
+@pytest.mark.parametrize(
+    "rest",
+    ["web.scale(1); time.sleep(999)", "web.scale(1); web.attrs['spec']", "time.sleep(999)"],
+    ids=["works", "dies", "idles"],
+)
+def test_controller(docker_swarm, rest):
+    docker_swarm.start_controller([sys.executable, "-c", WEB + rest])
+    docker_swarm.step("20s")
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="needs the simulated clock")
+def test_the_fixture_judges_expectations_and_the_controller_when_the_test_ends(project: Path) -> None:
+    (project / "test_it.py").write_text(FIXTURE_TESTS, encoding="utf-8")
+
+    out = run(project, "test_it.py")
+
+    for name in ("kept", "judged", "controller[works]"):
+        assert f"test_{name} PASSED" in out
+    assert "5 failed, 3 passed in" in out
+    assert "| KeyError: 'spec'" in out

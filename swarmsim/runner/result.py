@@ -101,6 +101,7 @@ class Result:
     #: Gives more verdicts on a run whose other verdicts pass. It must not read `verdicts`.
     further_judge: Callable[[Result], list[Verdict]] | None = None
     restarts: int | None = None  # how often the user's controller was started again; None if there is none
+    has_idle_controller: bool = False  # the user's controller never wrote
     #: Verdicts that replace those on the whole run: the ones from the time when the controller stopped, and the ones
     #: with a caveat from `analysis/judging/program_expectations.py`.
     verdicts_at_stop: tuple[Verdict, ...] = ()
@@ -212,7 +213,8 @@ class Result:
             return []
         verdicts, early = self._verdicts_if_tested, [item for item in self.unused_in_run if item.kind == CONDITION]
         missed = find_missed(self.scenario, self.history, verdicts, early)
-        return list(untested_verdicts(self.scenario, verdicts, [*self._without_effect, *missed]))
+        idle = self.command_verdict if self.has_idle_controller else None
+        return list(untested_verdicts(self.scenario, verdicts, [*self._without_effect, *missed], idle))
 
     def as_if_tested(self, still: Container[str] = ()) -> Result:
         """Return a copy in which only the verdicts named in `still` are untested, as when other runs test the rest."""

@@ -1,7 +1,8 @@
 """Makes a PASS that proves nothing UNKNOWN (docs/checks.md#a-test-must-test-something).
 
-That is an expectation which `missed` finds untested, a timeline whose faults all hit nothing, or a component that never
-acted. It is the last step of judging, so that commands with several runs can undo it for what another run has tested.
+That is an expectation which `missed` finds untested, a timeline whose faults all hit nothing, a component that never
+acted, or a controller that never wrote. It is the last step of judging, so that commands with several runs can undo it
+for what another run has tested.
 """
 
 from __future__ import annotations
@@ -20,7 +21,9 @@ if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
 
 
-def untested_verdicts(scenario: Scenario, verdicts: Sequence[Verdict], unused: Sequence[Unused]) -> Iterator[Verdict]:
+def untested_verdicts(
+    scenario: Scenario, verdicts: Sequence[Verdict], unused: Sequence[Unused], idle_controller: Verdict | None
+) -> Iterator[Verdict]:
     """Yield the verdicts that replace those of the same name and line, or that are new."""
     passed = {(verdict.name, verdict.line): verdict for verdict in verdicts if verdict.passed}
     reasons = {(item.subject, item.line): item for item in reversed(unused) if item.kind == EXPECTATION}
@@ -34,6 +37,10 @@ def untested_verdicts(scenario: Scenario, verdicts: Sequence[Verdict], unused: S
         advice = "change the fault, or add nothing_happens: true to an expectation"
         headline = f"nothing was tested, as `{missed[0].subject}` hit nothing"
         yield _unknown(TimelineCheck.name, headline, f"{missed[0].reason}; {advice}")
+    if idle_controller is not None and idle_controller.passed and not any(accepts):
+        reason = "it changed nothing; use a scenario in which it acts, or add nothing_happens: true to an expectation"
+        verdict = _unknown(idle_controller.name, "the controller was not tested", reason)
+        yield replace(verdict, details=idle_controller.details)
     if scenario.states_rule or (accepts and all(accepts)):
         return
     for item in (item for item in unused if item.kind == COMPONENT):

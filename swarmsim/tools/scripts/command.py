@@ -278,7 +278,8 @@ class CommandSession:
         code = code if code >= 0 else 128 - code  # as in a shell, signal N gives 128 + N
         if not (self._is_over or finished.given_up):
             how = self._killed_how or f"exited with code {code}"
-            finished.exits.append(Exit(self.simulation.now, how, is_error=code != 0 and not self._killed_how))
+            is_error, had_manager = code != 0 and not self._killed_how, controller.can_answer(self.simulation, host)
+            finished.exits.append(Exit(self.simulation.now, how, is_error, had_manager))
         # The output before an exit says more than that of a later start which was only stopped.
         if captured is not None and not (self._is_over and finished.last_output):
             finished.last_output = read_output(captured)

@@ -12,11 +12,13 @@ from dataclasses import replace
 from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.violation import violation
 from swarmsim.api.values import Micros
-from swarmsim.errors import SwarmsimError
+from swarmsim.errors import ApiError, SwarmsimError
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import COMMAND_VERDICT, Result
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.steps.daemon.rules import Daemon
 from swarmsim.text import count_of, format_seconds
+from swarmsim.trace.events import StepAnswered
 from ..serve.real_clocks import Doubt
 from .records import FinishedCommand, last_lines
 
@@ -24,6 +26,8 @@ from .records import FinishedCommand, last_lines
 REACTION_TIME: Micros = 120_000_000
 #: For this long after a fault, requests may still fail because of it.
 AFTERMATH: Micros = 60_000_000
+#: This many errors in a row are a crash loop.
+LOOP_CRASHES = 3
 #: The extra time of a crash point ends after this many errors in a row.
 MAX_CRASHES = 60
 #: The steps in which the swarm runs on after the controller, while a check is undecided.
@@ -79,7 +83,7 @@ async def settle(done: FinishedCommand) -> None:
 
 
 def with_controller(result: Result, done: FinishedCommand) -> Result:
-    """Add the verdict on the controller itself, which says what it did. Its exit codes do not fail it."""
+    """Add the verdict on the controller itself, which says what it did. Its exits fail it only in a crash loop."""
     doubt, requests = _doubt(done), count_of(len(done.requests), "request")
     text = doubt or f"the controller sent {requests}, with {count_of(len(done.log.writes), 'write')}"
     if done.exits:
@@ -96,10 +100,17 @@ def with_controller(result: Result, done: FinishedCommand) -> Result:
         caveat = f"it exited with an error {count_of(crashes, 'time')} without any fault"
         verdict = replace(verdict, seen=f"{text}; {caveat}", caveat=caveat, caveat_kind="controller-keeps-crashing")
     verdict = with_clock_caveat(verdict, done.clock_problems)
+    if _is_in_crash_loop(done) and not (done.given_up or done.clock_problems):
+        seen = (
+            f"the controller ends in a crash loop: it {done.exits[-1].how} again at {format_seconds(done.exits[-1].at)}"
+        )
+        problem = violation("controller-crash-loop", "{text}", text=seen, at=done.exits[-1].at)
+        verdict = Verdict(COMMAND_VERDICT, FAIL, seen, details=output, violations=(problem,))
     if done.escapes:
         problems = tuple(violation("left-simulation", "{text}", text=text, at=done.ended_at) for text in done.escapes)
         verdict = replace(verdict, state=FAIL, seen=done.escapes[0], violations=problems)
     result = replace(result, command=done.command, command_verdict=verdict, restarts=done.restarts)
+    result.has_idle_controller = not _has_written(done)
     return replace(
         result, verdicts_at_stop=tuple(done.verdicts_at_stop), is_in_doubt=bool(doubt or done.clock_problems)
     )
@@ -125,6 +136,30 @@ def is_stuck(done: FinishedCommand) -> bool:
     last_change = max((state.ended_at or state.fired_at or 0 for state in states if not state.error), default=0)
     crashes = [exit for exit in done.exits[-MAX_CRASHES:] if exit.is_error and exit.at > last_change]
     return len(crashes) == MAX_CRASHES and all(state.is_finished for state in states)
+
+
+def can_answer(simulation: Simulation, host: str) -> bool:
+    """Return whether the host's daemon would answer a request about the swarm now."""
+    daemon = Daemon(simulation.cluster, host)
+    try:
+        return daemon.host.up and not daemon.frozen and daemon.view() is not None
+    except ApiError:
+        return False
+
+
+def _is_in_crash_loop(done: FinishedCommand) -> bool:
+    """It has recovered if it has since run for longer than those errors took together."""
+    times = [exit.at for exit in done.exits[-LOOP_CRASHES:] if exit.is_error and exit.had_manager]
+    return len(times) == LOOP_CRASHES and done.ended_at - times[-1] <= times[-1] - times[0]
+
+
+def _has_written(done: FinishedCommand) -> bool:
+    """Return whether a write was accepted. Unlike `done.log`, the trace also has those to containers and images."""
+    simulation = done.server.simulation
+    requests = {label for label, state in simulation.timeline.states.items() if state.entry.verb == "api"}
+    requests -= {entry.label for entry in simulation.scenario.timeline}
+    answers = (recorded.event for recorded in simulation.trace.of(StepAnswered) if recorded.at > done.started_at)
+    return bool(done.log.applied) or any(answer.entry in requests and not answer.error for answer in answers)
 
 
 def _crashes_without_fault(done: FinishedCommand) -> int:

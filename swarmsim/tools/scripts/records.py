@@ -27,6 +27,7 @@ class Exit(NamedTuple):
     at: Micros
     how: str  # such as "exited with code 1"
     is_error: bool = False  # it exited by itself, and not with 0
+    had_manager: bool = True  # its daemon could reach a leader at that time
 
 
 class FinishedCommand:

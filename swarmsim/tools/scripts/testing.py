@@ -14,10 +14,11 @@ from contextlib import AsyncExitStack, ExitStack
 from dataclasses import replace
 from typing import Any, Self, TypeVar, cast
 
+from swarmsim.analysis.checks.verdict import FAIL, Verdict
 from swarmsim.api.values import Duration, format_duration, plain_value, read_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import replace_file
-from swarmsim.runner.result import Result
+from swarmsim.runner.result import COMMAND_VERDICT, Result
 from swarmsim.scenario.files.file_kinds import is_stack
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
@@ -87,6 +88,8 @@ class ServedSwarm:
         self._control = self._server.control
         self._last_run: CommandRun | None = None
         self._controller: FinishedCommand | None = None
+        self._last_result: Result | None = None  # the latest that the test has got since it let time pass
+        self._entry_count = 0  # of the timeline at that result
         self._cleanup = AsyncExitStack()
         self._signal_handlers = ExitStack()
         self._stop = asyncio.Event()
@@ -177,6 +180,7 @@ class ServedSwarm:
 
         with postponing(TERMINATION_SIGNALS, self.close):
             self._last_run = self._call(run())
+        self._hand_out(self._last_run.result)
         return self._last_run
 
     def start_controller(self, command: str | Sequence[str | os.PathLike[str]]) -> None:
@@ -193,7 +197,7 @@ class ServedSwarm:
             await self._cleanup.enter_async_context(self._session.in_background(done, output))
             return done
 
-        self._controller = self._call(start())
+        self._controller, self._last_result = self._call(start()), None
         self._signal_handlers.enter_context(postponing(TERMINATION_SIGNALS, self.close))
 
     def _arguments(self, command: str | Sequence[str | os.PathLike[str]]) -> tuple[str, ...]:
@@ -204,8 +208,13 @@ class ServedSwarm:
     def _with_controller(self, result: Result) -> Result:
         if self._controller is None:
             return result
+        self._controller.ended_at = result.ended_at
         self._controller.add_clock_problems(self._session.clock.problems())
         return with_controller(result, self._controller)
+
+    def _hand_out(self, result: Result) -> Result:
+        self._last_result, self._entry_count = result, len(self._server.simulation.timeline.states)
+        return result
 
     # -- faults --
     def inject(self, fault: str, target: Any, **settings: Any) -> None:
@@ -239,6 +248,7 @@ class ServedSwarm:
 
     def step(self, duration: Duration) -> None:
         """Simulate a duration, such as "30s", as fast as possible."""
+        self._last_result = None
         self._call(self._control.step(format_duration(read_duration(duration, "step"))))
 
     run_for = step  # the name that `Cluster` uses
@@ -268,11 +278,24 @@ class ServedSwarm:
 
     def settle(self) -> Result:
         """Let time pass until every check is decided, and return the result."""
-        return self._with_controller(self._call(self._control.settle()))
+        return self._hand_out(self._with_controller(self._call(self._control.settle())))
 
     def result(self) -> Result:
         """Return the result so far, in the same form as `swarmsim.run`."""
-        return self._with_controller(self._call(self._control.result()))
+        return self._hand_out(self._with_controller(self._call(self._control.result())))
+
+    def failures_at_end(self) -> list[Verdict]:
+        """Return the verdicts that fail a test of the fixture whose own assertions have held."""
+        simulation, last = self._server.simulation, self._last_result
+        if self._ended.done() or not (simulation.scenario.expect or self._controller):
+            return []
+        # `verdicts` is computed when it is first read, so a test that calls `settle()` only to wait has judged nothing.
+        if last is not None and "verdicts" in vars(last) and self._entry_count == len(simulation.timeline.states):
+            own = self.result().command_verdict
+            return [own] if own is not None and own.state is FAIL else []
+        result = self.settle() if simulation.scenario.expect else self.result()
+        names = [e.text for e in result.scenario.expect] + ([COMMAND_VERDICT] if self._controller else [])
+        return [verdict for verdict in result.failures if verdict.name in names]
 
     def report(self, path: str | os.PathLike[str]) -> str:
         """Save the scenario without secrets, and return the report, which ends with the command that replays it."""

@@ -133,7 +133,7 @@ def test_a_runaway_is_given_up(monkeypatch: Any, limit: str, value: float, loop:
 def test_a_real_clock_is_allowed_in_real_time(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(watchdog, "MAX_REAL_WAIT_SECONDS", 0.2)
     assert control(
-        f"{READ}; /bin/sleep 99", duration="6s", expect=None, command={"controller": True, "real_time": True}
+        f"{SCALE}; /bin/sleep 99", duration="6s", expect=None, command={"controller": True, "real_time": True}
     )
 
 
@@ -175,10 +175,64 @@ def test_the_fixture_ends_a_child_with_an_empty_environment_and_fails_an_idle_co
     ("code", "faults", "has_caveat"), [(1, [], True), (0, [], False), (1, [{"at": "1s", "crash": "w1"}], False)]
 )
 def test_crashes_without_a_fault_are_a_caveat(code: int, faults: Any, has_caveat: bool) -> None:
-    run = control(f"{READ}; sleep 15; exit {code}", *faults, expect=None)
+    run = control(f"{READ}; sleep 20; exit {code}", *faults, expect=None)
 
     assert run.verdict.passed
     assert bool(run.verdict.caveat) == has_caveat
+
+
+@pytest.mark.parametrize(
+    ("script", "faults", "state"),
+    [
+        (f"{SCALE}; exit 1", [], "FAIL"),
+        ("exit 1", [], "FAIL"),
+        (f"{SCALE}; exit 1", [{"at": "30s", "crash": "w1"}], "FAIL"),
+        (f"{SCALE}; sleep 10", [], "PASS"),
+        (f"echo >>starts; test $(wc -l <starts) -gt 4 || exit 1; {SCALE}; {IDLE}", [], "PASS"),
+    ],
+    ids=["after a write", "before any request", "with a worker down", "code 0", "recovered"],
+)
+def test_a_controller_that_ends_in_a_crash_loop_fails(script: str, faults: Any, state: str) -> None:
+    run = control(script, *faults, expect=None)
+
+    assert run.verdict.state == state
+    assert [problem.kind for problem in run.verdict.violations] == ["controller-crash-loop"] * (state == "FAIL")
+
+
+@pytest.mark.parametrize(
+    "fault", [{"crash": ["m2", "m3"]}, {"crash": ["m2", "m3"], "for": "90s"}, {"crash": "managers"}]
+)
+def test_exits_while_the_managers_are_away_are_no_crash_loop(fault: dict[str, Any]) -> None:
+    script = f"{SCALE} || exit 1; while sleep 20; do {READ} || exit 1; done"
+    run = control(script, {"at": "20s", **fault}, cluster={"managers": 3}, duration="150s", expect=None)
+
+    assert run.result.restarts >= 3
+    assert run.verdict.passed
+
+
+@pytest.mark.parametrize(
+    ("action", "nothing_happens", "state"),
+    [
+        (READ, False, "UNKNOWN"),
+        (READ, True, "PASS"),
+        ("docker service create -d --name web shop:1", False, "UNKNOWN"),
+        ("docker kill $(docker ps -q)", False, "PASS"),
+    ],
+)
+def test_a_controller_that_never_writes_is_untested(action: str, nothing_happens: bool, state: str) -> None:
+    expect = [{"service": "web", "running": 2, "nothing_happens": nothing_happens}]
+    result = control(f"{action}; {IDLE}", expect=expect).result
+
+    assert result.state == state
+    assert result.as_if_tested().passed
+
+
+@pytest.mark.parametrize(("writes_from", "code"), [(2, 0), (3, 1)])
+def test_a_write_with_one_seed_tests_a_controller(cli: Any, writes_from: int, code: int) -> None:
+    Path("web.yaml").write_text(json.dumps(keys(duration="30s")))
+    script = f"echo >>runs; {READ}; test $(wc -l <runs) -lt {writes_from} || {SCALE}; {IDLE}"
+
+    assert cli(f"test web.yaml --controller --seeds 1..2 --jobs 1 --no-copy -- sh -c '{script}'")[0] == code
 
 
 def test_writes_that_change_nothing_are_counted(cli: Any) -> None:
