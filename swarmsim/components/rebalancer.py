@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections import Counter
 
 from swarmsim.api.objects import Node, Service
-from swarmsim.api.states import NodeState, TaskState
+from swarmsim.api.states import NodeState, TaskState, UpdateState
 from swarmsim.machine import Outbox
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator
 from swarmsim.swarm.manager.orchestrator.signals import Work
 from swarmsim.swarm.store.actions import Change
+
+_FINISHED = (UpdateState.COMPLETED, UpdateState.ROLLBACK_COMPLETED)
 
 
 class Rebalancer(Orchestrator):
@@ -27,7 +29,9 @@ class Rebalancer(Orchestrator):
 
     def fill(self, node: Node, service: Service, out: Outbox) -> Work:
         """Move tasks off the busiest node for as long as it has at least two more of them than `node`."""
-        while True:
+        while current := self.store.services.get(service.id):
+            if current.update_status is not None and current.update_status.state not in _FINISHED:
+                return  # a replacement would get the new spec, which may be broken
             tasks = [t for t in self.store.tasks_of_service(service.id) if t.status.state is TaskState.RUNNING]
             tasks_per_node = Counter(task.node_id for task in tasks if task.desired_state is TaskState.RUNNING)
             busiest = max(tasks_per_node, key=lambda name: tasks_per_node[name], default=node.id)

@@ -444,6 +444,20 @@ class Mover(Orchestrator):
         return replacement.node_id == node_id
 
 
+class MovesInPausedUpdate(Mover):
+    """Broken: also fills a new node with the tasks of a service whose update is paused."""
+
+    def handle(self, changes: Any, out: Any) -> Work:
+        for change in changes:
+            if type(change.new) is Node and change.old is None:
+                yield from self.fill(change.new.id, out)
+
+    def surplus_task(self, service_id: str, node_id: str) -> Task | None:
+        tasks = [task for task in self.store.tasks_of_service(service_id) if task.state is TaskState.RUNNING]
+        counts = Counter(task.node_id for task in tasks)
+        return next((task for task in tasks if counts[task.node_id] > counts[node_id] + 1), None)
+
+
 class EndlessMover(Mover):
     """Broken: does not notice that a constraint keeps the tasks off the node."""
 

@@ -7,7 +7,9 @@ import inspect
 import pytest
 
 import swarmsim
+from swarmsim.components import Rebalancer
 from swarmsim.scenario.files import shipped
+from swarmsim.swarm.gossip import network_db
 from tests.support import nightly
 from tests.support.command import Command
 from tests.tools.suite import extreme_components
@@ -77,6 +79,7 @@ TWINS = {
     "GrowingQuarantine": ("orchestrator/flapping-node-is-used-again", "expectation"),
     "LeavesInPausedUpdate": ("updater/paused-update-allows-other-changes", "slot-left-empty"),
     "RevivesPausedUpdate": ("updater/paused-update-allows-other-changes", "command-undone"),
+    "MovesInPausedUpdate": ("updater/joining-node-leaves-paused-update-alone", "expectation"),
     "GrowingPause": ("updater/long-rollback-keeps-its-pace", "update-too-slow"),
     "HastyRollback": ("updater/long-rollback-keeps-its-pace", "update-too-fast"),
 }
@@ -120,6 +123,22 @@ def test_a_twin_that_breaks_one_rule_fails_a_file(name: str) -> None:
 
     assert result.state == "FAIL"
     assert kind in {violation.kind for violation in result.violations}
+
+
+def test_the_shipped_rebalancer_leaves_a_paused_update_alone() -> None:
+    result = swarmsim.run(
+        shipped.SUITE / "updater/joining-node-leaves-paused-update-alone.yaml", components=[Rebalancer]
+    )
+
+    assert result.state == "PASS"
+
+
+def test_gossip_that_does_not_restore_kept_routes_fails_a_file(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(network_db, "restore_node", lambda *_, **__: None)
+
+    result = swarmsim.run(shipped.SUITE / "gossip/kept-routes-are-restored.yaml", gossip=False)
+
+    assert [verdict.state for verdict in result.verdicts[:3]] == ["PASS", "PASS", "FAIL"]
 
 
 @pytest.mark.parametrize("rule", RULES)
