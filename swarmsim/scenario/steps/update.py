@@ -124,11 +124,24 @@ class Update(Step):
             spec = replace(spec, labels=labels, mode=self._mode(spec.mode, current.mode))
             if "image" not in self.patch:
                 spec = _with_current_image(current, spec)
+            if (names := self._only_labels()) and spec.task.container.behaviour == source.spec.task.container.behaviour:
+                # The rest may differ from its Compose source, if a program has changed it through the API.
+                kept = {
+                    key: text for key, text in current.labels.items() if key in labels or key not in source.spec.labels
+                }
+                spec = replace(current, labels=kept | {key: text for key, text in labels.items() if key in names})
         force_count = current.task.force_update + (1 if self.force else 0)
         task = with_sorted_mounts(spec.task)
         if task.force_update != force_count:
             task = replace(task, force_update=force_count)
         return spec if task is spec.task else replace(spec, task=task)
+
+    def _only_labels(self) -> list[str]:
+        """Return the names of the service labels in the entry, if it has no other Compose key."""
+        labels = (self.patch.get("deploy") or {}).get("labels") or ()
+        return (
+            [str(label).partition("=")[0] for label in labels] if self.patch == {"deploy": {"labels": labels}} else []
+        )
 
     def _mode(self, mode: ServiceMode, current: ServiceMode) -> ServiceMode:
         """Choose between the patched `mode` and the `current` one. A change of kind is sent, for SwarmKit to refuse."""
