@@ -118,7 +118,22 @@ def settings_for_image(image: str, images: Mapping[str, Mapping[str, Any]], for_
     for pattern, data in images.items():
         if any(fnmatchcase(name, pattern) for name in (image, tagged, untagged)):
             result |= parse_settings(data, (), _raise_error, **SERVE_READERS)
+    check_cpu_settings(result)
     return {key: value for key, value in result.items() if for_serve or key not in SERVE_READERS}
+
+
+def merged_settings(image: str, images: Mapping[str, Mapping[str, Any]], *labels: Mapping[str, str]) -> dict[str, Any]:
+    """Return an image's settings, including those of `serve`, overridden by each set of labels. Raises `ValueError`."""
+    settings = settings_for_image(image, images, for_serve=True)
+    for label_set in labels:
+        settings |= settings_from_labels(label_set, **SERVE_READERS)
+    check_cpu_settings(settings)
+    return settings
+
+
+def check_cpu_settings(settings: Mapping[str, Any]) -> None:
+    if "cpu" in settings and "load" in settings:
+        raise ValueError("`x-sim` has both `cpu` (for each container) and `load` (for the whole service); remove one")
 
 
 def all_dependencies(needs: Mapping[str, Iterable[str]], service: str) -> list[str]:
@@ -274,10 +289,6 @@ def _cpu(value: Any) -> float:
     return float(value)
 
 
-#: The readers for the settings that only `serve` uses, to answer `docker run`, `exec` and `stats`.
-SERVE_READERS: dict[str, Callable[[Any], Any]] = {"commands": _commands, "cpu": _cpu}
-
-
 class Setting(NamedTuple):
     """A key of `x-sim`. Its default is that of the field of `ContainerBehaviour` with the same name."""
 
@@ -402,8 +413,23 @@ SETTINGS = {
 }
 _READERS = {key: setting.read for key, setting in SETTINGS.items()}
 
+#: The settings that only `serve` uses, to answer `docker run`, `exec` and `stats`.
+SERVE_SETTINGS = {
+    "commands": Setting(_commands, {"type": "object"}, "The `exit`, `output` and `takes` of each command, by pattern."),
+    "cpu": Setting(_cpu, {"type": "number"}, "The CPUs that each container uses, up to its limit or its node's CPUs."),
+    "load": Setting(
+        _cpu,
+        {"type": "number"},
+        "The CPUs that the whole service needs. Its running containers on all nodes use equal shares, limited like "
+        "`cpu`. Giving both is an error.",
+    ),
+}
+SERVE_READERS = {key: setting.read for key, setting in SERVE_SETTINGS.items()}
+
 
 def _unknown_key_message(key: Any, valid_keys: list[str]) -> str:
+    if key in SERVE_READERS:
+        return f"`{key}` is not read from a file's `x-sim`; write the label `x-sim.{key}` in `deploy.labels`"
     hint = suggest(str(key), misspelled_names(str(key), valid_keys), f"valid keys are {', '.join(valid_keys)}")
     if isinstance(key, str) and key.split(":")[0] in valid_keys and ":" in key:
         hint = "a space is missing after the colon"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterator, Mapping
 from typing import Any
 
+from swarmsim.api.behaviour import SERVE_SETTINGS
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR
 from swarmsim.api.values import format_size, format_times
 from swarmsim.scenario.compose.editor_schema import x_sim_keys
@@ -78,6 +79,11 @@ def page() -> Iterator[str]:
         "which take precedence: `x-sim.start=5s`, or `x-sim={run: 2s, exit: 1}`."
     )
     yield _schema_table({key: {**value, "default": _x_sim_default(key)} for key, value in x_sim_keys().items()})
+    yield (
+        "These settings answer `docker run`, `exec` and `stats`. Give them as labels, such as `x-sim.load=2`, or with\n"
+        "[`--x-sim`](../serve.md#how-containers-behave). As service labels, they change without a restart."
+    )
+    yield _schema_table({key: {**item.schema, "description": item.description} for key, item in SERVE_SETTINGS.items()})
     yield "## `timeline`"
     yield "Each entry has one [fault](faults.md) or [step](steps.md) with its settings, and `at` or `when`."
     yield _schema_table(ENTRY_KEYS)

@@ -185,8 +185,8 @@ def _with_simulator_fields(spec: ServiceSpec, current: ServiceSpec | None, image
 
 def _x_sim_settings(spec: ServiceSpec, images: Images) -> dict[str, Any]:
     container = spec.task.container
-    labelled = behaviour.settings_from_labels(spec.labels) | behaviour.settings_from_labels(container.labels)
-    return behaviour.settings_for_image(container.image, images) | labelled
+    settings = behaviour.merged_settings(container.image, images, spec.labels, container.labels)
+    return {key: value for key, value in settings.items() if key not in behaviour.SERVE_READERS}
 
 
 def _insert_defaults(data: Json) -> None:

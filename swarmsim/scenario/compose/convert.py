@@ -18,7 +18,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, settings_from_labels
+from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, check_cpu_settings, settings_from_labels
 from swarmsim.api.health import health_check
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.records import dataclass
@@ -288,12 +288,16 @@ class _ServiceConverter:
     def x_sim(self) -> dict[str, Any]:
         """The service's `x-sim` settings. Settings given as labels take precedence."""
         labelled: dict[str, Any] = {}
+        readers = {"like": read_like, **SURVIVE_KEY_PARSERS, **SERVE_READERS}
         for path, owner in ((["deploy"], self.deploy), ([], self.keys)):  # the service's labels, then the container's
             try:
-                labelled |= settings_from_labels(owner.get("labels") or {}, like=read_like, **SURVIVE_KEY_PARSERS)
+                labelled |= settings_from_labels(owner.get("labels") or {}, **readers)
+                check_cpu_settings(labelled)
             except ValueError as error:
                 self.report(str(error), *path, "labels")
-        return {**(self.keys.get("x-sim") or {}), **labelled}
+                labelled.pop("load", None)  # so that a conflict with `cpu` is reported once
+        settings = {**(self.keys.get("x-sim") or {}), **labelled}
+        return {key: value for key, value in settings.items() if key not in SERVE_READERS}
 
     def behaviour(self) -> ContainerBehaviour:
         """Return the container's behaviour. A job in a stack file gets a default run time, as real files have none."""

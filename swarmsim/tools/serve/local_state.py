@@ -38,6 +38,7 @@ class LocalState:
         self.volumes: dict[str, dict[str, Any]] = {}
         self.runs: dict[str, ContainerCommand] = {}  # by `Container.task`
         self.execs: dict[str, ContainerCommand] = {}  # by ID
+        self.cpu_samples: dict[str, tuple[int, int]] = {}  # by task: its age in seconds, and its CPU time in ns
         #: By the name of an image that was never pulled: True if `docker image inspect` has reported it as present. The
         #: value becomes False when the image is removed.
         self.assumed_images: dict[str, bool] = {}

@@ -27,7 +27,7 @@ def test_all_scenarios_and_notebooks_are_copied_with_their_side_files() -> None:
     scripts = [
         Path("examples", name) for name in ("autoscaler.py", "deploy-script/deploy.sh", "deploy-script/test_deploy.py")
     ]
-    scripts += [Path("examples/switch.py"), Path("examples/switch.yaml")]
+    scripts += [Path("examples", name) for name in ("switch.py", "switch.yaml", "scaler.py", "scaler.yaml")]
     scripts += [Path("examples/labs", name) for name in ("setup.sh", "run_autograder", "classroom.yml")]
     assert copied == {*(path.relative_to(shipped.FOLDER) for path in expected), *scripts}
     assert all((Path("my demo") / path).read_bytes() == (shipped.FOLDER / path).read_bytes() for path in copied)

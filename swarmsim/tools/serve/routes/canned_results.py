@@ -1,7 +1,7 @@
 """Routes for `docker run`, `docker exec` and `docker stats`.
 
 No program really runs. The results come from `x-sim`, the user's description of how an image behaves: its `commands`
-setting gives the output and exit code of each command, and `cpu` gives the CPU usage.
+setting gives the output and exit code of each command, and `cpu` or `load` gives the CPU usage.
 
 In a command line, `*` matches any text, and the first match counts. The command writes `[simulated]` to stderr. `docker
 service update --label-add x-sim.cpu=0.9 web` changes the load of running containers.
@@ -33,7 +33,7 @@ from swarmsim.world.sim.container import Container
 from ..container_json import Json, default_fields, name_of
 from ..local_state import ContainerCommand
 from ..protocol import DaemonRequest, Routes, StreamResponse, encode_json, json_response, not_simulated, read_body
-from .containers import container_settings, find_container, image_settings, no_statistics_error
+from .containers import container_settings, find_container, has_statistics, image_settings, no_statistics_error
 
 #: The number of exec instances that a host keeps. The oldest is dropped first.
 MAX_EXECS = 1000
@@ -256,22 +256,37 @@ async def resize_tty(call: DaemonRequest) -> Response:
     return Response()
 
 
+def _cpus_needed(call: DaemonRequest, container: Container, settings: Json) -> float:
+    """Return a running container's `cpu`, or its share of `load`. A container of `docker run` has all of the load."""
+    if "load" not in settings:
+        return float(settings.get("cpu", 0))
+    running = (other for engine in call.local.cluster.engines.values() for other in engine.running())
+    return float(settings["load"]) / max(
+        1, sum(other.spec.service_id == container.spec.service_id for other in running)
+    )
+
+
 def _statistics(call: DaemonRequest, container: Container) -> Json:
     """Return a container's statistics, with two CPU samples that are one second apart."""
     settings, now = container_settings(call, container), call.local.now
     resources, host = container.spec.spec.resources, call.daemon.node.description.resources
     cpus, cpu_limit = call.local.engine.cpus, resources.limits.nano_cpus if resources else 0
-    nano_cpus = min(round(settings.get("cpu", 0) * 1e9), cpu_limit or cpus * 10**9) if container.running else 0
+    needed = _cpus_needed(call, container, settings) if container.running else 0
+    nano_cpus = min(round(needed * 1e9), cpu_limit or cpus * 10**9)
     memory_usage = settings.get("memory", container.spec.spec.container.behaviour.memory)
     memory_usage = memory_usage or (resources.reservations.memory_bytes if resources else 0)
 
     def cpu_stats(seconds: int) -> Json:
-        usage = {"total_usage": nano_cpus * seconds, "usage_in_usermode": nano_cpus * seconds, "usage_in_kernelmode": 0}
+        total = used + nano_cpus * (seconds - sampled_at) if container.running else 0
+        usage = {"total_usage": total, "usage_in_usermode": total, "usage_in_kernelmode": 0}
         throttling = default_fields(0, "periods throttled_periods throttled_time")
         system = {"system_cpu_usage": cpus * 10**9 * seconds, "online_cpus": cpus}
         return {"cpu_usage": usage, **system, "throttling_data": throttling}
 
     seconds = (now - (container.started_at or 0)) // 10**6 + 1
+    # The counter never falls: the current use applies only to the time since the previous sample.
+    sampled_at, used = call.local.cpu_samples.get(container.task, (0, 0))
+    call.local.cpu_samples[container.task] = seconds + 1, used + nano_cpus * (seconds + 1 - sampled_at)
     return {
         "id": dj.container_id(container.task),
         "name": f"/{name_of(container)}",
@@ -299,7 +314,7 @@ async def container_stats(call: DaemonRequest) -> Any:
     single_sample = "stream" in call.query and not flag(call.query, "stream")
     if single_sample and call.from_cli:
         call.local.events.end_stats_stream()  # `connection.py` explains this workaround
-    if "cpu" not in container_settings(call, container):
+    if not has_statistics(call, container):
         raise no_statistics_error()
     if single_sample:
         return _statistics(call, container)

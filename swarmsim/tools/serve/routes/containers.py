@@ -13,7 +13,7 @@ from typing import Any
 from starlette.responses import Response
 
 from swarmsim.api import docker_json as dj
-from swarmsim.api.behaviour import SERVE_READERS, settings_for_image, settings_from_labels
+from swarmsim.api.behaviour import merged_settings
 from swarmsim.api.container_checks import signal_number
 from swarmsim.api.objects import Service
 from swarmsim.errors import EngineError
@@ -42,12 +42,9 @@ def no_statistics_error() -> EngineError:
 def image_settings(call: DaemonRequest, image: str, *labels: Mapping[str, str]) -> Json:
     """Return the `x-sim` settings (simulated behavior) of an image with these labels, including canned results."""
     try:
-        settings = settings_for_image(image, call.server.images, for_serve=True)
-        for label_set in labels:
-            settings |= settings_from_labels(label_set, **SERVE_READERS)
+        return merged_settings(image, call.server.images, *labels)
     except ValueError as error:
         raise invalid(str(error)) from None
-    return settings
 
 
 def container_settings(call: DaemonRequest, container: Container) -> Json:
@@ -55,6 +52,10 @@ def container_settings(call: DaemonRequest, container: Container) -> Json:
     service = call.daemon.cluster.store_recorder.last_recorded(Service, container.spec.service_id)
     spec = container.spec.spec.container
     return image_settings(call, spec.image, service.spec.labels if service else {}, spec.labels)
+
+
+def has_statistics(call: DaemonRequest, container: Container) -> bool:
+    return not container_settings(call, container).keys().isdisjoint(("cpu", "load"))
 
 
 def summary_of(call: DaemonRequest, container: Container) -> Json:
@@ -105,7 +106,7 @@ async def list_containers(call: DaemonRequest) -> Any:
     # Detect `docker stats`; `connection.py` explains why.
     if call.from_cli and not call.connection.pinged and call.local.events.stats_candidates:
         call.local.events.stats_subscriber = call.local.events.stats_candidates[-1]
-        if not any("cpu" in container_settings(call, container) for container in newest_first if container.running):
+        if not any(has_statistics(call, container) for container in newest_first if container.running):
             raise no_statistics_error()
     filters = Filters(call.query, (*_FILTERS, *_MORE_FILTERS))
     filters.boolean("is-task")  # rejects an invalid value even if there are no containers
