@@ -18,7 +18,7 @@ from swarmsim.errors import ScenarioError
 from swarmsim.swarm.manager.validation import MAX_SECRET_SIZE
 from .compose.interpolation import Use, uses_in
 from .compose.measured import TIMES_SECTION
-from .compose.reader import read_yaml
+from .compose.reader import STANDARD_INPUT, read_yaml
 from .deployment.deploys import stack_owners
 from .docker_import.redaction import needed_labels, needed_options
 from .files.hidden_values import has_hidden_values, placeholder_for
@@ -68,7 +68,8 @@ def with_contents(data: ScenarioData, file: str) -> ScenarioData:
     for owner, key in stack_owners(data):
         if "content" not in owner:
             paths = as_list(owner[key])
-            contents = [read_yaml(Path(file).parent / path, version="1.1")[0] for path in paths]
+            sources = [path if path == STANDARD_INPUT else Path(file).parent / path for path in paths]
+            contents = [read_yaml(source, version="1.1")[0] for source in sources]
             names = [Path(path).name for path in paths]
             owner |= {key: names, "content": contents} if paths[1:] else {key: names[0], "content": contents[0]}
     return data

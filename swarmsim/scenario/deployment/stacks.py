@@ -12,7 +12,7 @@ from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.errors import ScenarioError
 from swarmsim.text import closest_match, describe_value, format_names
 from ..compose import load_inline, load_stack
-from ..compose.reader import KeyPath
+from ..compose.reader import STANDARD_INPUT, KeyPath
 from ..language.problems import ProblemCollector, unknown_key
 from ..language.schema import COMPOSE_KEYS
 from .deploys import check_stack_name, read_contents, stack_name
@@ -64,7 +64,7 @@ def _stack_arguments(
     contents = read_contents(item.get("content"), len(files), (*path, "content"), problems)
     if len(problems.collected) > problems_before:
         return None
-    paths = [str(Path(file).parent / f) for f in files]
+    paths = [f if f == STANDARD_INPUT else str(Path(file).parent / f) for f in files]
     options = {"stand_in": item.get("stand_in", False), "edits": item.get("set"), "contents": contents}
     return {"files": paths, "name": name, **options}
 
