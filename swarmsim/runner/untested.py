@@ -49,12 +49,10 @@ def untested_verdicts(
 
 
 def _are_all_faults(missed: Sequence[Unused], scenario: Scenario) -> bool:
-    """Return whether no fault is left. An image that is declared missing or private counts as one."""
+    """Return whether no fault is left. An image that is declared missing counts as one."""
     faults = (entry for entry in scenario.timeline if isinstance(entry.action, Fault) and not entry.is_drawn)
     labels = {entry.label for entry in faults if entry.action.disturbs is not Disturbs.NOTHING}
-    config = scenario.cluster
-    labels |= {f"cluster.images: {image}" for image, platforms in config.images.items() if platforms is None}
-    labels |= {f"cluster.private_images: {prefix}" for prefix in config.private_images}
+    labels |= {f"cluster.images: {image}" for image, platforms in scenario.cluster.images.items() if platforms is None}
     return bool(labels) and labels <= {item.subject for item in missed}
 
 

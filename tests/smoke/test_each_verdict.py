@@ -58,7 +58,9 @@ CASES = {
     "command": Case("command", "UNKNOWN", {"command": {"run": ["sh", "release.sh"]}}),
     "invariants": Case("invariants", "FAIL", KILL | {"checks": "invariants", "without": ["restart-delay"]}),
     "strict": Case("strict", "FAIL", GLOBAL | CRASH | {"expect": [{"restored_within": "1m"}], "strict": True}),
-    "misspelt": Case("timeline", "UNKNOWN", {"timeline": [], "cluster": {"managers": 1, "private_images": ["wbe:1"]}}),
+    "misspelt": Case(
+        "timeline", "UNKNOWN", {"timeline": [], "cluster": {"managers": 1, "images": {"wbe:1": "missing"}}}
+    ),
 }
 SHIPPED = {"one-vote": "raft safety", "eavesdropper": "nothing in clear"}
 
