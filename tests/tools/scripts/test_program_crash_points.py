@@ -113,7 +113,10 @@ def test_a_suspended_controller_keeps_its_stale_memory(cli: Any) -> None:
 
 
 def test_a_controller_that_writes_nothing_is_unknown(cli: Any) -> None:
-    assert try_program(cli, "count web; sleep 999", "--controller", timeline=PEAK[:1])["state"] == "UNKNOWN"
+    expect = [{"service": "web", "running": "1..", "nothing_happens": True}]  # so that the plain run passes
+    points = try_program(cli, "count web; sleep 999", "--controller", timeline=PEAK[:1], expect=expect)
+
+    assert points["state"] == "UNKNOWN"
 
 
 def test_no_run_starts_after_the_guard_has_refused_another_daemon(cli: Any, tmp_path_factory: Any) -> None:
