@@ -25,7 +25,8 @@ your orchestrator classes.
 | a script or a controller | its reads around each of those points | see the next table |
 
 A killed program starts again after 5 s, with its files. A script that exits with an error is run again up to
-{SCRIPT_RERUNS} times, and gets a warning if it still fails.
+{SCRIPT_RERUNS} times, and gets a warning if it still fails. If it then runs a job more often than undisturbed, that is
+a caveat and no difference.
 
 A `conflict` changes the object's version, and adds a label to a service or node. That label must survive, unless the
 program also removes labels that it has read, as `docker stack deploy` does.

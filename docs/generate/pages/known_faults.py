@@ -32,8 +32,6 @@ RUNS = """\
   If two faults would each keep a service down, only one gets the time."""
 
 PROGRAMS = """\
-- **Crash points.** Some points of the example `scale-down-keeps-removed-task` leave the service down, and are reported
-  as a violation although only SwarmKit acts. A job that runs twice counts as a difference.
 - **A program's clock.** Some clocks are real, and [no warning says so](clocks.md#real-clocks-without-a-warning)."""
 
 BROWSER = """\

@@ -72,6 +72,13 @@ def work_at_end(history: History, name: str) -> Work:
     return Work(Ending.ENDED, min(available, service.running.now), desired)
 
 
+def has_finished(history: History, name: str) -> bool:
+    """Return whether a service that is no job ends with all its tasks finished, and none running."""
+    service = history.services.by_name[name]
+    is_idle = service.desired.now > 0 and not (service.is_job or service.removed or service.running.now)
+    return is_idle and work_at_end(history, name).ending is Ending.FINISHED
+
+
 def exits_as_meant(history: History, name: str) -> bool:
     """Return whether a one-off task has finished, or a service without a port is restarted after each clean exit."""
     service = history.services.by_name[name]

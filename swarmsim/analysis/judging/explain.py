@@ -2,7 +2,7 @@
 
 A violation is *unsatisfiable* if the service asks for the impossible, and a *limitation* if a real swarm would have it
 too. It is *not judged* if the run was too short to tell. Otherwise it remains a *violation*. A user's component can
-*waive* kinds of violation, and a user's command that has reported its own failure is *excused*.
+*waive* kinds of violation, and a user's command that reports failure after a generated fault is *excused*.
 """
 
 from __future__ import annotations
@@ -101,7 +101,7 @@ def _is_clean_exit(finding: Finding, result: FinishedRun) -> bool:
 
 
 def is_excused(verdict: Verdict, result: FinishedRun) -> bool:
-    """Return whether a verdict need not pass, because the user's command has reported its failure.
+    """Return whether a verdict need not pass, because the user's command reported failure after a generated fault.
 
     That includes all expectations, since they describe what a successful command achieves.
     """

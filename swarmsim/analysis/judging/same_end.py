@@ -22,7 +22,7 @@ from ..invariants.scope import Scope
 from .commits import CHANGES, OWN, TASK, Commit, commits_of
 from .decisions import describe_decision
 from .effects import REMOVED, STOPPED_TASK, SideEffect, differing_effects, effects_of
-from .end_state import PROGRAM, UPDATE, EndState, Fact, Program, Write, object_of
+from .end_state import PROGRAM, RUNS, UPDATE, EndState, Fact, Program, Write, object_of
 from .rhythm import Rhythm
 
 #: The kind of violation. Its variant is the `Fact.kind`.
@@ -145,12 +145,22 @@ def _differences(run: FinishedRun) -> dict[Fact, str]:
     ours, undisturbed, waived = run.end_state, run.undisturbed, Scope.of(run.scenario).waived
 
     def counts(fact: Fact) -> bool:
+        if fact in _repeated_jobs(run):
+            return False
         return fact not in undisturbed.unsettled and waived.isdisjoint((DIFFERENT_END, f"{DIFFERENT_END}/{fact.kind}"))
 
     if facts := list(filter(counts, ours.differences(undisturbed.state))):
         return {fact: ours.describe_difference(fact, undisturbed.state) for fact in facts}
     effects = differing_effects(Counter(effect for _, effect in effects_of(run)), undisturbed.effects)
     return {effect.fact: text for effect, text in effects if counts(effect.fact)} or _abandoned_work(run)
+
+
+def _repeated_jobs(run: FinishedRun) -> list[Fact]:
+    """Return the jobs that a script has run more often than undisturbed. It is rerun from its first line."""
+    if run.program is None or run.program.stopped_at:
+        return []
+    ours, theirs = run.end_state.facts, run.undisturbed.state.facts
+    return [fact for fact in theirs if fact.path == RUNS and theirs[fact] and (ours.get(fact) or 0) > theirs[fact]]
 
 
 def _abandoned_work(run: FinishedRun) -> dict[Fact, str]:
@@ -169,6 +179,8 @@ def _passed(run: FinishedRun) -> Verdict:
     if removals:
         kind = "removed-and-created-again"
         caveat = f"{removals[0].writer} {removals[0].text} in between, which it never does undisturbed"
+    elif jobs := _repeated_jobs(run):
+        kind, caveat = "job-runs-again", f"the job {jobs[0].name} runs again when the script is repeated"
     elif run.scenario.stamp is not None and not _follows_its_write(run):
         kind = FOLLOWS_NO_WRITE
         caveat = "the time of the crash point no longer follows a write; save it again with `test --crash-points`"

@@ -19,7 +19,7 @@ from ..checks.expectations.cause_texts import describe_duplicate
 from ..checks.harms import HarmKind
 from ..history import Downtime, History, View
 from ..history.downtime import MIN_UPTIME, time_at_lowest
-from ..history.endings import Ending, work_at_end
+from ..history.endings import Ending, has_finished, work_at_end
 from ..history.missing import describe_missing, shortfall
 from ..history.nodes import NodeHistory
 from ..history.requests import losses_by_service
@@ -186,11 +186,14 @@ def _unaffected_lines(history: History, unaffected: list[str]) -> list[str]:
     if looks_unharmed and history.why_not_measured and not history.is_raft_only:
         scope = f" for {join_commas(unaffected, MAX_LISTED_NAMES)}" if unaffected else ""
         return wrap(f"outages not measured{scope}: {history.why_not_measured}", page_width(), then="    ")
-    groups = group_by(unaffected, lambda name: _describe_unharmed(history.services.by_name[name]))
+    groups = group_by(unaffected, lambda name: _describe_unharmed(history, name))
     return wrap_each(f"{join_and(names, MAX_LISTED_NAMES)} {text}" for text, names in groups.items())
 
 
-def _describe_unharmed(service: ServiceHistory) -> str:
+def _describe_unharmed(history: History, name: str) -> str:
+    service = history.services.by_name[name]
+    if has_finished(history, name):
+        return "finished, with no restart"
     if service.removed:
         return "had no outage before being removed"
     if service.is_job:

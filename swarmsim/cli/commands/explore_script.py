@@ -35,6 +35,10 @@ class ScriptSummary(NamedTuple):
         return sum(bool(result.case.write_fault and result.hit) for result in self.results)
 
     @property
+    def excused(self) -> int:
+        return sum(result.was_excused for result in self.results)
+
+    @property
     def exit_code(self) -> int:
         return exit_code(result.record for result in self.results)
 
@@ -48,6 +52,8 @@ class ScriptSummary(NamedTuple):
             text = f"UNKNOWN: {unknown} of {scenarios} could not be judged"
         else:
             text = f"PASS: no violation in {scenarios}"
+        if self.excused:
+            text += f" · an expectation excused in {count_of(self.excused, 'run')}"
         return text + (f" · {self.tried} of {self.write_faults} faults on writes tried" if self.write_faults else "")
 
     def test_cases(self, again: str) -> list[NamedRecord]:
@@ -65,7 +71,7 @@ class ScriptSummary(NamedTuple):
         failed = [result for result in self.results if result.record.state != "PASS"]
         failures = [{**result.record.to_json(), "write_fault": result.case.write_fault} for result in failed]
         common = {**tally.to_json(), "situations": SituationCounts().to_json(), "unused": [], "failures": failures}
-        return {**common, "write_faults": {"total": self.write_faults, "tried": self.tried}}
+        return {**common, "write_faults": {"total": self.write_faults, "tried": self.tried}, "excused": self.excused}
 
 
 def explore_script(

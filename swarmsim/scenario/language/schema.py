@@ -464,6 +464,9 @@ class CommandConfig(ScenarioModel):
         "actions.",
     )
     fault: WriteFault | None = Field(default=None, description="A fault that hits one of the command's requests.")
+    generated: StrictBool = Field(
+        default=False, description="Saved by `explore`. The faults count as generated, so a script may report failure."
+    )
     crash_point: ProgramCrashPoint | None = Field(default=None, description="Saved by `test --crash-points`.")
     changes: dict[str, StrictInt] | None = Field(
         default=None, description="Ignored. Files of earlier releases have it."

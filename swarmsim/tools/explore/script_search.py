@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
+from swarmsim.analysis.checks.verdict import Verdict
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.batch.parallel_map import ParallelMap
@@ -41,21 +42,23 @@ class CaseResult:
     notes: list[str] = field(default_factory=list)
     last_lines: list[str] = field(default_factory=list)
     ends_search: bool = False
+    was_excused: bool = False  # it missed an expectation, but reported failure
 
     @classmethod
     def of(cls, case: Case, file: str, run: CommandRun) -> CaseResult:
         hit = next((write.fault_text for write in run.writes if write.fault), "")
         findings = list(map(Finding.violation, violations_of(run)))
-        is_unknown = not findings and run.verdict.state == "UNKNOWN" and bool(hit or not case.write_fault)
+        unknown = [verdict for verdict in _counted_verdicts(run) if verdict.state == "UNKNOWN"]
+        is_unknown = not findings and bool(unknown) and bool(hit or not case.write_fault)
         if is_unknown:
             findings = [
-                Finding(violation("undecided", "{text}", text=run.verdict.seen), Outcome.NOT_JUDGED, "undecided")
+                Finding(violation("undecided", "{text}", text=unknown[0].seen), Outcome.NOT_JUDGED, "undecided")
             ]
         record = GeneratedRun.of_judgement(
             file, case.seed, Judgement.of(findings), components=ComponentUse.of(run.result)
         )
         record.state = "UNKNOWN" if is_unknown else record.state
-        return cls(case, record, hit, run.notes, run.last_lines, run.ends_search)
+        return cls(case, record, hit, run.notes, run.last_lines, run.ends_search, bool(run.excused))
 
 
 class ConfirmedFailure(NamedTuple):
@@ -78,7 +81,7 @@ class ScriptSearch:
         """Run the command without generated faults. If it passes, prepare the faults."""
         try:
             run = self.runner.run(base, seed)
-            if run.verdict.passed and not cause_of(run):
+            if run.result.as_if_tested().passed:
                 goal = self.runner.find_goal(base, seed)
                 self.random_faults = observe(base, run)
                 self.random_faults.generate(seed, base)  # fail early if the budget allows no fault
@@ -93,7 +96,8 @@ class ScriptSearch:
             return {**self.data, "command": command, "seed": case.seed}
         if self.random_faults is None:
             return {**self.data, "seed": case.seed}
-        return self.random_faults.generate(case.seed, Scenario.from_data(self.data, self.file))
+        data = self.random_faults.generate(case.seed, Scenario.from_data(self.data, self.file))
+        return {**data, "command": {**(data.get("command") or {}), "generated": True}}
 
     def cases(self, seeds: Sequence[int]) -> list[Case]:
         return [*(Case(seeds[0], fault) for fault in self.write_faults), *map(Case, seeds)]
@@ -153,7 +157,14 @@ def cause_of(command_run: CommandRun) -> str:
 
 
 def violations_of(command_run: CommandRun) -> Iterator[Violation]:
-    """Yield the run's violations, the command's own first. The swarm's recovery from the faults is not judged."""
-    for verdict in reversed(command_run.result.verdicts):
-        if verdict.state == "FAIL" and verdict.name not in ("convergence", "applications", "timeline"):
+    for verdict in _counted_verdicts(command_run):
+        if verdict.state == "FAIL":
             yield from verdict.violations
+
+
+def _counted_verdicts(run: CommandRun) -> list[Verdict]:
+    """Return the verdicts, the command's own first. The swarm's recovery from generated faults is not judged."""
+    config = run.result.scenario.command
+    skipped = ("convergence", "applications", "timeline") if config and (config.fault or config.generated) else ()
+    verdicts = (v for v in reversed(run.result.as_if_tested().verdicts) if v.name not in skipped)
+    return sorted(verdicts, key=lambda verdict: verdict.name != run.verdict.name)

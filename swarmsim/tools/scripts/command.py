@@ -29,7 +29,7 @@ from . import controller
 from .environment import CommandEnvironment
 from .executable import check_can_start
 from .process_killer import ProcessKiller
-from .records import Exit, FinishedCommand, read_output
+from .records import Exit, FinishedCommand, can_answer, read_output
 from .stand_ins import with_startup_file
 from .watchdog import await_runaway
 from .working_copy import WorkingCopy, working_copy
@@ -263,6 +263,7 @@ class CommandSession:
                     self.kill()
                 elif not (exited.done() or escapes.done() or self._killed_how):
                     finished.hung_after = limit
+                    finished.awaited = [finished.log.name_of("services", id) for id in self.server.middleware.awaited]
             finally:
                 for watcher in watchers:
                     watcher.cancel()
@@ -274,11 +275,12 @@ class CommandSession:
                 )
                 clock.track(*previous_tracking, None)
         finished.escapes = escapes.result()
+        finished.dropped_settings += self.environment.take_dropped_settings()
         code = exited.result()
         code = code if code >= 0 else 128 - code  # as in a shell, signal N gives 128 + N
         if not (self._is_over or finished.given_up):
             how = self._killed_how or f"exited with code {code}"
-            is_error, had_manager = code != 0 and not self._killed_how, controller.can_answer(self.simulation, host)
+            is_error, had_manager = code != 0 and not self._killed_how, can_answer(self.simulation, host)
             finished.exits.append(Exit(self.simulation.now, how, is_error, had_manager))
         # The output before an exit says more than that of a later start which was only stopped.
         if captured is not None and not (self._is_over and finished.last_output):

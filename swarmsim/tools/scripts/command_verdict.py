@@ -1,18 +1,6 @@
 """Decides whether a command's exit code tells the truth about the state that it left (docs/scripts.md#the-verdict).
 
-The command's run without faults defines its goal. Exit code 0 is right if the run leaves the goal, has not ignored a
-refused or lost request for a drain or a scale to 0, and the same services were deployed and are ready at the exit. It
-is wrong if the command changes nothing or stops every service, unless the file has steps, `expect` or
-`command.deploys`. If the deployment fails even without faults, there is no goal, and only another exit code can pass.
-
-`serve` differs: any exit code but 0 fails, and a command that does not sleep after its last change is judged only by
-how its deployments end.
-
-A script that reports failure only gets a warning if it leaves a node drained or a service stopped, and then neither
-`expect` nor the checks *convergence* and *applications* need to pass. A lost write that does not affect the final state
-may only get a warning, or none if it never connected. A script may exit before a drained node's tasks have moved.
-
-`command.time_limit` is 20 simulated minutes by default, and each sleep counts as at most one minute.
+The command's run without faults defines its goal. `damage.py` finds what it must not do even if it reports failure.
 """
 
 from __future__ import annotations
@@ -22,12 +10,15 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from swarmsim.analysis.checks.violation import Violation, violation
+from swarmsim.analysis.history import History
+from swarmsim.analysis.history.endings import has_finished
 from swarmsim.analysis.judging.generated_text import Patterns, generalize
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.schema import CommandConfig
 from swarmsim.text import format_length
 from ..serve.write_log import SentWrite
+from .damage import own_damage
 from .deployments import Problem
 from .records import FinishedCommand
 from .swarm_state import Fact, State, differences
@@ -71,6 +62,7 @@ class Judge:
     goal: Goal | None = None  # None if this run has no faults, or the command cannot be run a second time
     as_test: bool = False  # as in `serve`: every nonzero exit code fails, and the command need not wait
     must_deploy: bool = False  # nothing else in the scenario states the command's purpose
+    intent: State | None = None  # the state that it leaves if nothing fails, where that is known
 
     def violations(self) -> list[Violation]:
         done, code = self.done, self.done.exit_code
@@ -79,16 +71,27 @@ class Judge:
         if reason := done.server.simulation.stopped:
             return [violation("not-judged", "cannot be judged: the simulation stopped because of {why}", why=reason)]
         if done.hung_after is not None:
-            text = "hangs: it was stopped after waiting {limit}; to allow more, add --set command.time_limit={more}"
-            text += "; if it is meant to keep running, use `swarmsim test` with --controller"
-            limit, suggested_limit = map(format_duration, (done.hung_after, 3 * done.hung_after))
-            return [violation(HANG_VIOLATION, text, limit=limit, more=suggested_limit)]
+            return [self._hang(done.hung_after)]
         if done.may_have_escaped:
             text = "exited with code {code} and sent no request to the simulated swarm; does it use DOCKER_HOST?"
             return [violation("no-request", text, code=code)]
         if code:
-            return self._wrong_failure()
+            return [*own_damage(done, self.intent)] or self._wrong_failure()
         return [] if done.is_swarm_dissolved else list(self._wrong_success()) or self._empty_success()
+
+    def _hang(self, limit: Micros) -> Violation:
+        reason = "to allow more, add --set command.time_limit={more}"
+        name = min(self.done.awaited, default="")
+        history = History(self.done.server.simulation.trace)
+        if name not in history.services.by_name:
+            reason += "; if it is meant to keep running, use `swarmsim test` with --controller"
+        elif has_finished(history, name):
+            reason = "the docker client waits for {service}, which has finished and is not restarted"
+            reason += "; give it `mode: replicated-job`, or use --detach"
+        else:
+            reason = "the docker client still waits for {service}; " + reason
+        text, waited, more = "hangs: it was stopped after waiting {limit}; ", *map(format_duration, (limit, 3 * limit))
+        return violation(HANG_VIOLATION, text + reason, service=name, limit=waited, more=more)
 
     def _wrong_success(self) -> Iterator[Violation]:
         done, problems = self.done, self.problems()
@@ -144,7 +147,7 @@ class Judge:
     def failures(self) -> list[Problem]:
         """Return the command's deployments that failed. Without a goal to compare with, a refused one counts too."""
         deployments = self.done.deployments
-        problems = list(deployments.failures(self.done.ended_at, with_removed=not self.as_test))
+        problems = list(deployments.failures(self.done.ended_at, not self.as_test, bool(self.done.exit_code)))
         if self.goal is not None:
             return problems
         for write in self.done.log.refused:

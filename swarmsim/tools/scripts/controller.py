@@ -12,11 +12,10 @@ from dataclasses import replace
 from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.violation import violation
 from swarmsim.api.values import Micros
-from swarmsim.errors import ApiError, SwarmsimError
+from swarmsim.errors import SwarmsimError
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import COMMAND_VERDICT, Result
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.steps.daemon.rules import Daemon
 from swarmsim.text import count_of, format_seconds
 from swarmsim.trace.events import StepAnswered
 from ..serve.real_clocks import Doubt
@@ -136,15 +135,6 @@ def is_stuck(done: FinishedCommand) -> bool:
     last_change = max((state.ended_at or state.fired_at or 0 for state in states if not state.error), default=0)
     crashes = [exit for exit in done.exits[-MAX_CRASHES:] if exit.is_error and exit.at > last_change]
     return len(crashes) == MAX_CRASHES and all(state.is_finished for state in states)
-
-
-def can_answer(simulation: Simulation, host: str) -> bool:
-    """Return whether the host's daemon would answer a request about the swarm now."""
-    daemon = Daemon(simulation.cluster, host)
-    try:
-        return daemon.host.up and not daemon.frozen and daemon.view() is not None
-    except ApiError:
-        return False
 
 
 def _is_in_crash_loop(done: FinishedCommand) -> bool:

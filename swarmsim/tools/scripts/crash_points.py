@@ -222,7 +222,8 @@ class ProgramPoints:
         program = Program(requests, self.patterns, done.server.secret_placeholders.contents, stopped_at=stopped_at)
         result = replace(run.result, program=program, excused=(), counts_similar_runs=False)
         if not (done.is_controller or done.hung_after or done.given_up or done.server.simulation.stopped):
-            result.command_verdict = _script_verdict(done)
+            if scenario.program_crash_point or run.verdict.passed:
+                result.command_verdict = _script_verdict(done)
         return done, replace(run, result=result, notes=[f"warning: {text}" for text in done.clock_problems])
 
     def describe(self, scenario: Scenario) -> str:

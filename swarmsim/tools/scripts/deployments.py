@@ -44,6 +44,8 @@ class Deployment:
     rolled_back: bool = False
     crashed_at: Micros = 0  # the first time that one of its containers crashed, if any
     is_removed: bool = False
+    has_failed_task: bool = False
+    is_abandoned: bool = False  # it was scaled to 0 before it had run
 
     def __str__(self) -> str:
         return f"{self.event.service} ({self.event.image.partition('@')[0]})"
@@ -64,6 +66,9 @@ class DeploymentTracker:
             self._on_service_changed(event)
         elif type(event) is TaskChanged and event.service in self.current:
             self._templates[event.task] = event.template
+            deployment = self.current[event.service]
+            if event.now in (TaskState.FAILED, TaskState.REJECTED) and event.template == deployment.event.template:
+                deployment.has_failed_task = True
         elif type(event) is ContainerExited and event.why == "exited" and event.code and event.service in self.current:
             deployment = self.current[event.service]
             # Only a program that `x-sim` makes exit can crash. Other containers exit because they were stopped.
@@ -93,6 +98,8 @@ class DeploymentTracker:
                     return
             self.current[name] = Deployment(event, before.template)
         elif (before.replicas, before.iteration) != (event.replicas, event.iteration):
+            if deployment:
+                deployment.is_abandoned = event.mode == "replicated" and not (event.replicas or deployment.has_run)
             deployment = self.current.setdefault(name, Deployment(event, ""))
             deployment.event, deployment.has_run, deployment.looked_done = event, False, False
 
@@ -150,7 +157,7 @@ class DeploymentTracker:
     def is_paused(self) -> bool:
         return any(self.latest[name].update in UPDATE_PAUSED for name in self.current)
 
-    def failures(self, exited_at: Micros, with_removed: bool) -> Iterator[Problem]:
+    def failures(self, exited_at: Micros, with_removed: bool, has_reported: bool) -> Iterator[Problem]:
         for name, deployment in self.current.items():
             if deployment.is_removed and not with_removed:
                 continue
@@ -160,6 +167,8 @@ class DeploymentTracker:
                 after_exit = deployment.crashed_at - exited_at
                 delay = f" {format_length(after_exit)} later" if after_exit > 0 else ""
                 yield Problem(name, "crashes", f"the containers of {deployment} crash{delay}")
+            elif deployment.is_abandoned and (deployment.has_failed_task or has_reported):
+                yield Problem(name, "incomplete", f"{deployment} had not run successfully when it was scaled to 0")
             elif not deployment.has_run and deployment.is_removed:
                 yield Problem(name, "incomplete", f"{deployment} had not run successfully when it was removed")
             elif not deployment.has_run:

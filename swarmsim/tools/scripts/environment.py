@@ -9,8 +9,12 @@ import base64
 import json
 import os
 import re
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
+
+from ruamel.yaml import YAML
+from ruamel.yaml.error import YAMLError
 
 from ..serve.command_clock import CLOCK_SOCKET
 from ..serve.discovery import CONFLICTING_VARIABLES, SOCKET_DIR_VARIABLE
@@ -41,6 +45,16 @@ class CommandEnvironment:
             auths[registry] = {"auth": base64.b64encode(b"simulated:simulated").decode()}
         (folder / "docker").mkdir()
         (folder / "docker" / "config.json").write_text(json.dumps({"auths": auths}))
+
+    def take_dropped_settings(self) -> list[str]:
+        """Return the services with `x-sim` settings in the stack files that `docker.sh` has copied since last time."""
+        names = []
+        for path in self.folder.glob("stack.*"):
+            with suppress(YAMLError, AttributeError, LookupError, TypeError):  # Docker has refused the file too
+                services = YAML(typ="safe").load(path.read_bytes())["services"]
+                names += [str(name) for name, keys in services.items() if set(keys.get("x-sim") or ()) - {"accept"}]
+            path.unlink()
+        return sorted(names)
 
     def environ(self, docker_host: str) -> dict[str, str]:
         excluded = (*CONFLICTING_VARIABLES, "DOCKER_AUTH_CONFIG")

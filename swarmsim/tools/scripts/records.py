@@ -9,7 +9,10 @@ from typing import IO, NamedTuple
 
 from swarmsim.analysis.checks.verdict import Verdict
 from swarmsim.api.values import Micros
+from swarmsim.errors import ApiError
+from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import Result
+from swarmsim.scenario.steps.daemon.rules import Daemon
 from swarmsim.trace.events import HostCrashed, StepAnswered
 from ..serve.read_log import ReadLog
 from ..serve.server import Server
@@ -57,6 +60,9 @@ class FinishedCommand:
         self.had_faults = False
         self.was_delayed = False  # at the exit, a fault was in force or had held up a deployment
         self.was_cut_off = not simulation.cluster.hosts[simulation.cluster.names[0]].up  # its daemon was down
+        self.was_answered = True  # its manager could answer its last request, and still could at the exit
+        self.awaited: list[str] = []  # the services for which the docker CLI was waiting at the time limit
+        self.dropped_settings: list[str] = []  # the services whose key `x-sim` the docker CLI did not send
         self.hung_after: Micros | None = None  # the time limit, if the command was stopped for exceeding it
         #: The time that each program spent waiting for something other than the simulated clock.
         self.real_time = Counter[str]()
@@ -69,13 +75,17 @@ class FinishedCommand:
         self._stopped = stopped_objects(server)
         self._seen_writes = 0
         self._entry_count = len(simulation.timeline.states)
-        self._initially_running = {container.service for container in simulation.cluster.containers()}
+        self.initially_running = {container.service for container in simulation.cluster.containers()}
 
     def before_request(self) -> None:
         self.requests.append(self.server.simulation.now)
         if not self.is_controller:
             self.deployments.observe()
             self._read_written_objects()
+            self.was_answered = self._manager_answers()
+
+    def _manager_answers(self) -> bool:
+        return can_answer(self.server.simulation, self.server.simulation.cluster.names[0])
 
     def add_clock_problems(self, problems: list[str]) -> None:
         self.clock_problems = list(dict.fromkeys(self.clock_problems + problems))
@@ -92,6 +102,7 @@ class FinishedCommand:
         """Record the exit. Then advance until all faults that have a duration have ended and all checks are decided."""
         simulation = self.server.simulation
         self.exit_code, self.ended_at, self.unfinished = exit_code, simulation.now, self.deployments.unfinished()
+        self.was_answered &= self._manager_answers()
         self.has_acted = bool(self.requests) or len(simulation.timeline.states) > self._entry_count
         crashes = [item.event.node for item in simulation.trace.of(HostCrashed) if item.at >= self.started_at]
         self.was_cut_off |= simulation.cluster.names[0] in crashes
@@ -111,6 +122,11 @@ class FinishedCommand:
         self.deployments.observe()
         self._read_written_objects()
         self.state = self.state._replace(final=read_facts(self.server))
+
+    @property
+    def has_generated_fault(self) -> bool:
+        config = self.server.simulation.scenario.command
+        return self.log.hit is not None or bool(config and config.generated)
 
     @property
     def is_swarm_dissolved(self) -> bool:
@@ -138,7 +154,7 @@ class FinishedCommand:
     def stopped_services(self) -> list[str]:
         """The services that had a container at the start and have none now, although it would not end by itself."""
         running = {container.service for container in self.server.simulation.cluster.containers()}
-        events = [self.deployments.latest[name] for name in sorted(self._initially_running - running)]
+        events = [self.deployments.latest[name] for name in sorted(self.initially_running - running)]
         return [event.service for event in events if not event.ends_alone]
 
     @property
@@ -182,6 +198,7 @@ class CommandRun:
     ends_search: bool  # the command may have used another daemon, so it must not run again
     notes: list[str]  # messages about anything that was not simulated or not judged
     output: str = ""  # the end of the output, if it was captured
+    excused: tuple[str, ...] = ()  # the expectations that it missed, but need not meet
 
     @property
     def passed(self) -> bool:
@@ -201,6 +218,15 @@ class CommandRun:
 
     def __bool__(self) -> bool:
         return self.passed
+
+
+def can_answer(simulation: Simulation, host: str) -> bool:
+    """Return whether the host's daemon would answer a request about the swarm now."""
+    daemon = Daemon(simulation.cluster, host)
+    try:
+        return daemon.host.up and not daemon.frozen and daemon.view() is not None
+    except ApiError:
+        return False
 
 
 def last_lines(output: str) -> list[str]:

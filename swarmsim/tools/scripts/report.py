@@ -18,6 +18,7 @@ from swarmsim.text import format_length, join_commas
 from ..serve.real_clocks import WITHOUT_PROC
 from .command_verdict import Judge
 from .controller import with_clock_caveat, with_controller
+from .damage import is_failed_canary
 from .records import CommandRun
 from .swarm_state import Fact, State, drained_nodes
 
@@ -39,10 +40,15 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
         notes.append("All hosts have left the swarm. The report and the checks leave out these last commands.")
         result = _before_teardown(result)
     warnings = [*done.clock_problems, *_real_time_waits(judge), *(_not_judged(judge) if verdict.passed else ())]
-    excused = (Convergence.name, Applications.name, HARM) if done.exit_code and not judge.as_test else ()
+    may_miss_goal = done.exit_code and done.has_generated_fault and not judge.as_test
+    excused = (Convergence.name, Applications.name, HARM) if may_miss_goal else ()
     result = replace(result, command=done.command, command_verdict=verdict, excused=excused)
     result.is_in_doubt = bool(done.clock_problems or done.given_up)
-    return _with_warnings(CommandRun(done.command, done.exit_code, result, *facts, notes), warnings + unused)
+    expected = {e.text for e in result.scenario.expect} if excused else ()
+    missed = tuple(v.name for v in result.standard_verdicts if v.name in expected and not v.passed) if expected else ()
+    warnings += [f"`{name}` is excused, as the command reported failure after a generated fault" for name in missed]
+    judged = CommandRun(done.command, done.exit_code, result, *facts, notes, excused=missed)
+    return _with_warnings(judged, warnings + unused)
 
 
 def _with_warnings(run: CommandRun, texts: list[str]) -> CommandRun:
@@ -87,6 +93,9 @@ def _doubt(judge: Judge, violations: tuple[Violation, ...]) -> str:
             return "the reason may be a clock that is not simulated"
         if violations[0].kind == "false-failure" and goal is None and done.had_faults and not judge.as_test:
             return "it may have had more to do, which only `swarmsim run` with the faults in its file can tell"
+    elif done.dropped_settings:
+        names = join_commas(sorted(set(done.dropped_settings)))
+        return f"Docker does not send the key `x-sim` of {names}; use `deploy.labels`, as in `x-sim.fail: start`"
     elif done.log.fault is not None and done.log.hit is None:
         return f"it did not send the request that `command.fault` names: {done.log.fault.write}"
     elif goal is not None and goal.state is None and not done.exit_code:
@@ -105,11 +114,11 @@ def _not_judged(judge: Judge) -> Iterator[str]:
     """Yield what the user should know about a command that passed."""
     done, goal, state = judge.done, judge.goal, judge.done.state
     if done.exit_code:
-        wanted = goal.state if goal and goal.state else State(state.initial, state.initial)
+        wanted = judge.intent or State(state.initial, state.initial)
         for name in drained_nodes(state.final - state.initial - wanted.final):
             yield f"the command reported its failure, but left {name} drained or paused"
         for name in done.stopped_services:
-            if Fact("service", name) in wanted.final and not wanted.is_at_zero(name):
+            if Fact("service", name) in wanted.final and not (wanted.is_at_zero(name) or is_failed_canary(done, name)):
                 yield f"the command reported its failure, but left {name} without a running container"
     elif done.unfinished:
         yield f"the command did not wait for {join_commas(list(done.unfinished))}; `swarmsim run` would fail it"

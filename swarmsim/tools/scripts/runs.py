@@ -25,12 +25,14 @@ from ..serve.server import Server
 from .command import open_session, use_command_clock
 from .command_verdict import Goal, Judge
 from .crash_points import ProgramPoints
+from .damage import own_damage
 from .records import CommandRun, FinishedCommand, read_output
 from .report import command_run_of
-from .swarm_state import find_patterns
+from .swarm_state import State, find_patterns
 
 #: 2026-02-04T01:01:01Z. It differs from `EPOCH` in everything but the weekday, on which a script may decide.
 OTHER_EPOCH = EPOCH + (57 * 7 * 86_400 + 3661) * 10**9
+_IMAGE_KEYS = ("images", "private_images")
 NOT_REPEATED = "the command is not run again, because it may act on a real swarm"
 
 
@@ -102,6 +104,16 @@ class CommandRunner:
             goal.patterns, self.has_patterns = find_patterns(goal.facts, other.facts), True
         return goal
 
+    def _intent(self, scenario: Scenario, goal: Goal | None, done: FinishedCommand) -> State | None:
+        """Return the goal by which damage is judged. That can take a run in which no image is missing or broken."""
+        seed, state = done.server.simulation.seed, goal.state if goal else None
+        if (goal and state and goal.seed == seed) or done.may_have_escaped or not any(own_damage(done, state)):
+            return state
+        cluster = {key: value for key, value in (scenario.data.get("cluster") or {}).items() if key not in _IMAGE_KEYS}
+        command = {**(scenario.data.get("command") or {}), "images": {}}
+        plain = Scenario.from_data({**scenario.data, "cluster": cluster, "command": command}, scenario.file)
+        return self._run_without_faults(plain, seed).state
+
     def _run_without_faults(self, scenario: Scenario, seed: int, epoch: int = EPOCH) -> Goal:
         faults = [entry.index for entry in scenario.timeline if entry.is_fault]
         steps = [entry for index, entry in enumerate(scenario.data.get("timeline") or ()) if index not in faults]
@@ -146,7 +158,9 @@ class CommandRunner:
         actions = (entry.action for entry in scenario.timeline if not (entry.is_fault or entry.names_moment))
         has_steps = any(not isinstance(action, ApiRequest) for action in actions)
         has_purpose = has_steps or scenario.data.get("expect") or (scenario.command and scenario.command.deploys)
-        run = command_run_of(Judge(done, goal, must_deploy=not has_purpose), scenario.file)
+        # At a crash point, the comparison with the undisturbed run finds the damage.
+        intent = done.state if scenario.program_crash_point else self._intent(scenario, goal, done)
+        run = command_run_of(Judge(done, goal, must_deploy=not has_purpose, intent=intent), scenario.file)
         recorded = run.result.scenario.copy_with(origin=scenario.origin, stamp=scenario.stamp)
         run = replace(run, result=replace(run.result, scenario=recorded), notes=[*notes, *run.notes], output=output)
         if run.ends_search:

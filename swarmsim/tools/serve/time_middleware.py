@@ -35,6 +35,7 @@ class TimeMiddleware:
         self.app, self.server, self.pacer = app, server, server.pacer
         self.clock: CommandClock | None = None
         self._waits: dict[int, dict[str, CliWait | None]] = {}
+        self.awaited: list[str] = []  # the ID or name of each service for which a CLI is waiting now
         self.before_request: Callable[[], None] = lambda: None
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -60,7 +61,11 @@ class TimeMiddleware:
                     delay = 0
                 is_part_of_poll = path in ("/tasks", "/nodes") and any(waits.values())
                 if wait is not None:
-                    await run_until_disconnect(wait.await_next_poll(), receive)
+                    self.awaited.append(wait.service)
+                    try:
+                        await run_until_disconnect(wait.await_next_poll(), receive)
+                    finally:
+                        self.awaited.remove(wait.service)
                     clock.record_sleep()
                     send = _rewriting_monitor(wait, send)
                 elif delay and not is_part_of_poll:

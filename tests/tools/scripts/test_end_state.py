@@ -95,7 +95,8 @@ def test_exit_code_0_is_wrong_after_a_lost_request_and_another_code_is_true(
 
     assert cause_of(ignoring) == "false-success/not-deployed", ignoring
     assert difference in ignoring.verdict.seen, ignoring
-    assert (reporting.returncode, reporting.passed) == (1, True), reporting
+    cause = "own-damage/service" if "Replicas 0" in difference else ""
+    assert (reporting.returncode, cause_of(reporting), reporting.passed) == (1, cause, not cause), reporting
     assert "hunter2" not in ignoring.verdict.seen
 
 
@@ -143,13 +144,12 @@ def test_a_failure_is_wrong_only_if_the_whole_goal_is_reached(script: str, scena
 
 @pytest.mark.slow
 @needs_cli
-def test_a_reported_failure_that_leaves_a_node_drained_passes_with_a_warning() -> None:
+def test_a_reported_failure_that_leaves_a_node_drained_fails() -> None:
     script = "for a in drain active; do docker node update --availability $a w1 || exit; done"
 
     done = sh(script, losing("update node w1", number=2))
 
-    assert done.passed is True, done
-    assert "left w1 drained" in "".join(done.notes), done
+    assert [problem.signature for problem in done.verdict.violations] == ["own-damage/node"], done
 
 
 @pytest.mark.slow

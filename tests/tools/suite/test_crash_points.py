@@ -83,6 +83,10 @@ def test_a_job_that_runs_twice_is_found() -> None:
     assert "the number of runs of job is 3 instead of 2" in sentences(report)
 
 
+def test_a_task_that_a_scale_down_left_in_its_slot_is_a_limitation_at_every_point() -> None:
+    assert main(["test", "scale-down-keeps-removed-task", "--crash-points", "-j", "1"]) == 0
+
+
 def test_a_repeated_write_is_found() -> None:
     report = try_switch(Repeats)
 

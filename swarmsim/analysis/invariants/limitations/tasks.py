@@ -104,6 +104,10 @@ def _kept_removed_tasks(problem: Violation, run: RunSnapshot) -> bool:
     earlier = {r.event.task for r in removals if r.seq < specs[-1].seq and r.event.template in never_restarted}
     later = [r.event for r in removals if r.seq > specs[-1].seq]
     kept = {e.slot for e in later if e.task in earlier}  # these tasks still existed at the service's last write
+    # A scale-down leaves an older task that was shut down in the slot, and that task keeps the slot too.
+    at_write = {r.event.task: r.event for r in run.slot_changes(problem.service, None) if r.seq < specs[-1].seq}
+    left = (e for e in at_write.values() if e.action != "REMOVE" and e.desired is TaskState.SHUTDOWN)
+    kept |= {e.slot for e in left if e.template in never_restarted} & {at_write[task].slot for task in earlier}
     lost = {e.slot for e in later if e.task not in earlier}
     missing = problem.facts["desired"] - problem.facts["count"] - problem.facts["left_empty"]
     return bool(missing <= min(len(kept), len(lost)))

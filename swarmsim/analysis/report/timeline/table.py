@@ -9,6 +9,7 @@ from typing import Any
 
 from swarmsim.analysis.checks.result import RunResult
 from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history.endings import has_finished
 from swarmsim.api.values import UNITS, Micros
 from swarmsim.terminal import Line
 from swarmsim.text import format_timestamp, wrap
@@ -75,7 +76,9 @@ class _Table:
         for name in self.services:
             service = self.history.services.by_name[name]
             available = self.history.replicas.of(name).counts[View.AVAILABLE].at(at)
-            cells.append(f"{available}/{service.desired.at(at)}" if service.stored.at(at) else "")
+            is_done = at >= service.running.times[-1] and has_finished(self.history, name)
+            count = "done" if is_done else f"{available}/{service.desired.at(at)}"
+            cells.append(count if service.stored.at(at) else "")
         return cells
 
     def _align(self, cells: Sequence[str]) -> str:

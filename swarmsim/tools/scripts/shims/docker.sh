@@ -17,4 +17,19 @@ case " $* " in *" login "*)
     unset no_proxy
     export HTTPS_PROXY=http://127.0.0.1:0 HTTP_PROXY=http://127.0.0.1:0 NO_PROXY="$_allowed_addresses"
 esac
+
+# The client does not send a stack file's `x-sim` keys. Keep a copy of each file, so that the verdict can say so.
+case " $* " in *" stack deploy "* | *" stack up "*)
+    for _word; do
+        _word=${_word#--compose-file=} && _word=${_word#-c} && _word=${_word#=},
+        while [ -n "$_word" ]; do
+            _file=${_word%%,*} _word=${_word#*,} _copy=$_folder/stack.$$.$((_count += 1))
+            if [ "$_file" = - ]; then
+                command -p cat >"$_copy" && exec <"$_copy"
+            elif [ -f "$_file" ]; then
+                command -p cat <"$_file" >"$_copy"
+            fi
+        done
+    done
+esac
 exec "$_real" "$@"
