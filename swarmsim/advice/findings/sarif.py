@@ -74,14 +74,12 @@ def _text(finding: Finding) -> str:
 
 
 def _location(path: Path, line: int) -> dict[str, Any]:
-    """Mark a whole line. The path starts at the root of the git repository, or else in the current folder."""
+    """Mark the start of a line. The path starts at the root of the git repository, or else in the current folder."""
     here = Path.cwd()
     repositories = (folder for folder in (here, *here.parents, *path.parents) if os.path.exists(folder / ".git"))
     root = next((folder for folder in (*repositories, here) if path.is_relative_to(folder)), None)
     uri = quote(os.fsencode(path.relative_to(root).as_posix())) if root else path.as_uri()
-    lines = path.read_bytes().splitlines() if path.is_file() else []
-    length = len(b"".join(lines[line - 1 : line]).decode("utf-8-sig", "replace"))
-    region = {"startLine": line, "startColumn": 1, "endLine": line, "endColumn": length + 1}
+    region = {"startLine": line, "startColumn": 1, "endLine": line, "endColumn": 2}  # its length may reveal a secret's
     return {"artifactLocation": {"uri": uri}, "region": region}
 
 

@@ -115,7 +115,7 @@ def test_sarif_puts_a_finding_on_the_line_to_change(survive: Survive) -> None:
     (run,) = json.loads(Path("out.sarif").read_text())["runs"]
     (result,) = run["results"]
     assert (result["ruleId"], result["level"]) == (run["tool"]["driver"]["rules"][0]["id"], "warning")
-    region = {"startLine": 6, "startColumn": 1, "endLine": 6, "endColumn": len(lines[5]) + 1}
+    region = {"startLine": 6, "startColumn": 1, "endLine": 6, "endColumn": 2}
     where = {"artifactLocation": {"uri": "my%20stack.yml"}, "region": region}
     assert result["locations"] == [{"physicalLocation": where}]
 

@@ -50,6 +50,7 @@ def test_the_listed_verdicts_are_those_of_real_runs() -> None:
         *verdicts_of_survive(
             "gone:m1", swarmsim.run(RunSpec("shop").adding(managers=1, workers=0, failure="gone:m1").load())
         ),
+        *swarmsim.run(fragile).verdicts,
         *swarmsim.run(interrupted).verdicts,
         *swarmsim.run(fragile.but(pins=["choose"], timeline=None), components=["swarmsim.components:BinPack"]).verdicts,
         *_unknown_result(result.trace, "it was cut off").verdicts,

@@ -51,6 +51,7 @@ def failure(deploy: Data, timeline: list[Data], expect: Data, **keys: Any) -> st
 )
 def test_requests_that_cross_a_fault_which_they_ignore_get_a_caveat(fault: Data, has_caveat: bool) -> None:
     result = run(GLOBAL, [CLIENT, {"at": "12s", "for": "2s", **fault}], {"lost": 0}, strict=has_caveat)
+    result = result.as_if_tested()  # a fault outside the client's period tests nothing
 
     assert result.verdicts[0].passed
     assert (f"does not apply `{next(iter(fault))} " in result.verdicts[0].caveat) == has_caveat
