@@ -193,7 +193,7 @@ def _unaffected_lines(history: History, unaffected: list[str]) -> list[str]:
 def _describe_unharmed(history: History, name: str) -> str:
     service = history.services.by_name[name]
     if has_finished(history, name):
-        return "finished, with no restart"
+        return "finished"
     if service.removed:
         return "had no outage before being removed"
     if service.is_job:

@@ -155,12 +155,12 @@ def test_the_report_says_if_the_containers_of_a_release_have_exited_for_good(end
     assert [impact.service for impact in describe_impact(history)][:1] == ["web"]
 
 
-def test_a_one_off_task_that_has_finished_gets_no_remark() -> None:
+def test_a_one_off_task_that_has_finished_is_shown_as_finished() -> None:
     web = {"deploy": {"restart_policy": {"condition": "none"}}, "x-sim": {"run": "2s"}}
 
     history = run(web, [], duration="30s").history
 
-    assert [line.text for line in service_lines(history)] == ["web had no outage"]
+    assert [line.text for line in service_lines(history)] == ["web finished"]
     assert describe_impact(history) == []
 
 
