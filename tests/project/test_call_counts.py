@@ -47,9 +47,9 @@ def shrunk_failure() -> None:
 #: Counted with Python 3.11. Later versions make fewer calls, because they inline comprehensions.
 CALLS = {
     worker_crash: 68_632,
-    stack_loses_its_leader: 131_674,
+    stack_loses_its_leader: 137_050,
     generated_runs: 550_540,
-    shrunk_failure: 527_635,
+    shrunk_failure: 544_979,
 }
 
 
