@@ -95,7 +95,7 @@ _OTHER_JSON_KEYS = {
     "run json": {"outcome", "findings", "disabled", "unused", "downtime", "error", "again", "caveats", "causes"}
     | {"failures", "outages", "entry_points", "causes_by_entry"},
     "test json": {"broken_rules", "disabled", "unused", "untested_components"},
-    "explore json": {"disabled", "situations", "unused", "write_faults", "components"},
+    "explore json": {"disabled", "situations", "unused", "write_faults", "excused", "components"},
     "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed", "data_places"}
     | {"roles", "dependencies", "entry_points", "assumptions", "update_alternatives", "file_kind", "swarmsim"}
     | {"times", "failure_kinds", "causes", "shape", "one_node", "one_manager", "not_checked", "now", "ranking"}
