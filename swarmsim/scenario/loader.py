@@ -354,7 +354,7 @@ class Scenario:
                 compose_warnings.pop(external_warning("network", network.name), None)
         warnings = [*needs_warnings(self._all_stacks, options=from_options), *compose_warnings]
         if not from_options and not any(entry.action.changes_eligible_nodes for entry in self.timeline):
-            # A global service that matches no node has no tasks, so no check would notice.
+            # A global service that matches no node has no tasks, and `validate` has no run to show that.
             services = [spec for spec in self.services.values() if isinstance(spec.mode, Global | GlobalJob)]
             warnings += unmet_constraint_warnings(services, self.hosts, options=False)
         return warnings

@@ -37,7 +37,6 @@ PROGRAMS = """\
 BROWSER = """\
 - **The viewer** estimates from the faults whether a manager is reachable before the end of a run, unless the scenario
   reads `reachability`. The estimate can be 3 s early, and can miss the effect of a link that loses only some packets.
-- **Saved tests.** A saved test passes if you add a global service that matches no node.
 - **Labs.** In the browser, a short range of seeds has no directed cases. Use `swarmsim lab check` before you submit."""
 
 

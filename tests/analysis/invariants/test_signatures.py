@@ -41,6 +41,7 @@ COMPUTED_VARIANTS = {
     "monitors/containers.py": {"task.state.name"},
     "runner/comparison.py": {"measure", "variant"},
     "scripts/command_verdict.py": {"kind"},
+    "scripts/damage.py": {"kind"},
     "survive/runs.py": {"str(problem.cause)"},
 }
 TWO_SERVICES = {"web": {"image": "web:1", "deploy": {"replicas": 3}}, "db": {"image": "db:1"}}
