@@ -228,3 +228,11 @@ def test_a_value_that_can_never_match_is_refused_in_both_places(keys: Data) -> N
         swarmsim.Scenario(**SWARM | {"timeline": [*SWARM["timeline"], {"name": "seen", "when": keys}]})
     with pytest.raises(ScenarioError, match=field):
         swarmsim.Scenario(**SWARM, expect=[keys])
+
+
+@pytest.mark.parametrize(("zone", "state"), [("a", "PASS"), ("ab", "UNKNOWN")])
+def test_a_when_can_wait_for_a_whole_table(zone: str, state: str) -> None:
+    label = {"at": "5s", "label": "m1", "labels": {"zone": zone}}
+    awaited = {"name": "labelled", "when": {"event": "NodeChanged", "labels": [["zone", "a"]]}}
+
+    assert swarmsim.run(swarmsim.Scenario(cluster={"managers": 1}, timeline=[label, awaited])).state == state

@@ -127,8 +127,12 @@ def why_no_field(kind: Any, key: Any) -> str:
 def holds(kind: Any, key: str) -> Holds:
     if key == "name" and names_task(kind):
         return Holds.TASK
-    is_table = any(get_origin(each) is tuple for each in _member_types(kind, key))
-    return _HOLDS.get(f"{kind.__name__}.{key}") or _HOLDS.get(key, Holds.INTERNAL if is_table else Holds.VALUE)
+    default = Holds.INTERNAL if is_table(kind, key) else Holds.VALUE
+    return _HOLDS.get(f"{kind.__name__}.{key}") or _HOLDS.get(key, default)
+
+
+def is_table(kind: Any, key: str) -> bool:
+    return any(get_origin(each) is tuple for each in _member_types(kind, key))
 
 
 def names_nodes(key: str) -> bool:

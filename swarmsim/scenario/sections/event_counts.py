@@ -31,6 +31,8 @@ def parse_event_fields(
         members = written if key in lists else [written]
         if error := event_fields.why_no_field(kind, key):
             problems.add((*path, key), error)
+        elif nth and event_fields.is_table(kind, key) and key in lists and all(isinstance(m, list) for m in members):
+            accepted.append((key, tuple(str(list(row)) for row in members)))  # such as `labels: [[zone, a]]`
         elif event_fields.holds(kind, key) is Holds.INTERNAL:
             hint = "write name: web.1 or service: web" if key == "task" and "name" in kind._fields else "remove it"
             problems.add((*path, key), f"`{key}`: events cannot be selected by this field of IDs or tables; {hint}")
