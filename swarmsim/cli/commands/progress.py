@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import sys
-import threading
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
+
+from swarmsim.runner.threads import repeating
 
 if TYPE_CHECKING:
     from swarmsim.trace.recorder import Recorded
@@ -16,24 +16,6 @@ if TYPE_CHECKING:
 UPDATE_INTERVAL = 1.0
 #: Seconds between the lines in a file or pipe, such as the log of CI.
 LOG_INTERVAL = 30.0
-
-
-@contextmanager
-def _repeating(interval: float, action: Callable[[float], None]) -> Iterator[None]:
-    """Call `action` with the elapsed seconds after each interval, until the block ends."""
-    started, finished = time.perf_counter(), threading.Event()
-
-    def repeat() -> None:
-        while not finished.wait(interval):
-            action(time.perf_counter() - started)
-
-    thread = threading.Thread(target=repeat, daemon=True)
-    thread.start()
-    try:
-        yield
-    finally:
-        finished.set()
-        thread.join()
 
 
 @contextmanager
@@ -72,7 +54,7 @@ def progress_line() -> Iterator[Callable[[str], None]]:
             print(f"still running after {seconds:.0f} s{latest and ': '}{latest}", file=sys.stderr, flush=True)
 
     try:
-        with _repeating(LOG_INTERVAL, remind):
+        with repeating(LOG_INTERVAL, remind):
             yield show
     finally:
         if latest:
@@ -97,5 +79,5 @@ def run_progress(duration: int | None) -> Iterator[Callable[[Recorded], None]]:
     def update(seconds: float) -> None:
         show(f"{format_length(at)}{total} simulated" + (f" in {seconds:.0f} s" if sys.stderr.isatty() else ""))
 
-    with progress_line() as show, _repeating(UPDATE_INTERVAL, update):
+    with progress_line() as show, repeating(UPDATE_INTERVAL, update):
         yield on_event

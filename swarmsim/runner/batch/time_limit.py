@@ -17,6 +17,7 @@ from contextlib import AbstractContextManager, contextmanager
 from importlib import import_module
 
 from swarmsim.signals import handling
+from ..threads import repeating
 
 #: The default limit in seconds of CPU time. Most runs take less than one second.
 CPU_TIME_LIMIT = 60
@@ -42,23 +43,16 @@ def _limit_in_browser(limit: float) -> Iterator[None]:
             watchdog.stop()
 
 
-@contextmanager
-def _limit_with_thread(limit: float) -> Iterator[None]:
-    thread, finished = threading.get_ident(), threading.Event()
+def _limit_with_thread(limit: float) -> AbstractContextManager[None]:
+    thread = threading.get_ident()
     deadline = time.process_time() + limit  # a process does one run at a time
 
-    def watch() -> None:
-        while not finished.wait(min(0.5, limit / 2)):
-            if time.process_time() > deadline:
-                # Only a class can be raised in another thread, so the class carries the message.
-                error = type("TimeoutError", (TimeoutError,), {"__str__": lambda self: f"not done after {limit} s"})
-                ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(error))
-                return
+    def interrupt_if_late(_elapsed: float) -> bool:
+        if time.process_time() <= deadline:
+            return False
+        # Only a class can be raised in another thread, so the class carries the message.
+        error = type("TimeoutError", (TimeoutError,), {"__str__": lambda self: f"not done after {limit} s"})
+        ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(error))
+        return True
 
-    watcher = threading.Thread(target=watch, daemon=True)
-    watcher.start()
-    try:
-        yield
-    finally:
-        finished.set()
-        watcher.join()
+    return repeating(min(0.5, limit / 2), interrupt_if_late)
