@@ -75,8 +75,8 @@ def _why_not_possible(verb: str, key: str, data: Mapping[Any, Any]) -> str:
 def parse_mean(value: Any, limit: Micros = TEN_YEARS) -> Micros:
     if isinstance(value, str) and ".." in value:
         raise ValueError(f"`{value}` is a range, but the times already vary around this mean; write one duration")
-    if value in (0, "0") or not parse_any_duration(value):
+    if value in (0, "0") or not (mean := parse_any_duration(value)):
         raise ValueError("a mean time must be more than zero; for example, write 12h")
-    if parse_any_duration(value) > limit:
+    if mean > limit:
         raise ValueError(f"`{value}` is too long; write at most {limit // UNITS['y']}y")
-    return parse_any_duration(value)
+    return mean
