@@ -16,8 +16,7 @@ Strict = Annotated[
     bool,
     typer.Option(
         "--strict",
-        help="Also fail on a SwarmKit limitation, a run that is not judged, a service that is left without replicas, "
-        "or a PASS with a caveat.",
+        help="Also fail on a SwarmKit limitation, a run that is not judged, or a PASS with a caveat.",
     ),
 ]
 Quiet = Annotated[bool, typer.Option("--quiet", "-q", help="Print only the summary and what did not pass.")]

@@ -176,7 +176,8 @@ class PeriodKeys(ScenarioModel):
         default=False,
         description="You expect nothing to change. The state from before `after` is then enough for `reached_within`, "
         "a `within` may stay true during an outage, and the expectation need not be tested. "
-        "`test --mutate` leaves it out. If any expectation has it, no fault need hit and no component need act.",
+        "`test --mutate` leaves it out. If any expectation has it, no fault need hit. If all have it, no component "
+        "need act.",
     )
 
 
