@@ -33,7 +33,7 @@ from typing import Any, NamedTuple
 from swarmsim.analysis.history.uptime import format_uptime
 from swarmsim.errors import SwarmsimError, relative_path
 from swarmsim.files import encoding_of, read_bytes
-from swarmsim.text import describe_value, format_length
+from swarmsim.text import describe_value, format_length, join_and
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
 from .results import FileReport, SuiteRun
@@ -75,15 +75,14 @@ class Baseline:
         """Fail the report if a service was under-replicated for longer than in the baseline.
 
         Return a warning for each service that took longer, but not with other seeds, if another release measured it.
-        One that took much less time gets a warning too. A file that the baseline lacks becomes UNKNOWN.
+        One that took much less time gets a warning too. A file that the baseline lacks becomes UNKNOWN, and so
+        does one in which a new service has taken the place of another.
         """
         file = self._key(report)
         if report.state != "PASS":
             return []
         if file not in self.by_file:
-            for run in report.runs:
-                run.state, run.conclusion, run.not_in_baseline = "UNKNOWN", None, (self.path, self.seeds)
-                run.reasons = [f"{self.path} lacks this file, so no time was compared; --update-baseline adds it"]
+            self._set_unknown(report, "lacks this file, so no time was compared; --update-baseline adds it")
             return []
         regressions, warnings = self._regressions(file, report.runs, tolerance), []
         if regressions and file in self.releases:
@@ -117,7 +116,20 @@ class Baseline:
         if regressions:
             worst = max(regressions.values(), key=lambda regression: regression.increase).run
             worst.state, worst.reasons = "FAIL", [regression.text for regression in regressions.values()]
+        else:
+            self._judge_renamed(report)
         return warnings
+
+    def _judge_renamed(self, report: FileReport) -> None:
+        gone = sorted(self.by_file[self._key(report)].keys() - longest_outages(report.runs).keys())
+        if gone and (added := self.new_services(report)):
+            names = f"has {join_and(gone, 3)}, but not {join_and(added, 3)}"
+            self._set_unknown(report, f"{names}; rename the service in it, or use --update-baseline")
+
+    def _set_unknown(self, report: FileReport, reason: str) -> None:
+        for run in report.runs:
+            run.state, run.conclusion, run.not_in_baseline = "UNKNOWN", None, (self.path, self.seeds)
+            run.reasons = [f"{self.path} {reason}"]
 
     def _regressions(self, file: str, runs: Sequence[SuiteRun], tolerance: float) -> dict[str, Regression]:
         """Return the services that took longer than in the baseline.
@@ -175,7 +187,7 @@ class Baseline:
         return [report.file for report in failed if self._key(report) in self.by_file]
 
     def new_services(self, report: FileReport) -> list[str]:
-        """Return the services of a passing file that have no time to compare with, such as a renamed one."""
+        """Return the services of a passing file that have no time to compare with."""
         times = self.by_file.get(self._key(report))
         if report.state != "PASS" or times is None:
             return []

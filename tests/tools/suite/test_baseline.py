@@ -107,14 +107,21 @@ def test_a_file_without_times_is_unknown_until_the_baseline_is_updated(file: Pat
     assert recorded() == compared() == 0
 
 
-def test_a_renamed_service_is_named_as_not_compared(file: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_renamed_service_is_unknown_until_the_baseline_has_it(file: Path) -> None:
     assert recorded() == compared() == 0
-    assert "not in" not in capsys.readouterr().out
     file.write_text(file.read_text().replace("web", "www"))
+
+    assert compared() == 1
+    assert recorded() == compared() == 0
+
+
+def test_an_added_service_is_named_as_not_compared(file: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert recorded() == 0
+    file.write_text(file.read_text().replace("services:", "services:\n  api: {image: 'api:1'}"))
 
     assert compared() == 0
 
-    assert "not in kept/times.json: the service www of killed.yaml;" in capsys.readouterr().out
+    assert "not in kept/times.json: the service api of killed.yaml;" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(
