@@ -255,7 +255,15 @@ class Scenario:
         stacks = self._all_stacks
         targets = [(d.action.selector_fields.get(d.verb), str(getattr(d.action, d.verb, ""))) for d in drafts]
         mounts = [mount for stack in stacks for spec in stack.services for mount in spec.task.container.mounts]
+        components = [kind.__name__ for kind in self.components]
         known = KnownNames(
+            texts={
+                "os": [host.platform.os for host in self.hosts],
+                "arch": [host.platform.architecture for host in self.hosts],
+                "values": [d.action.text for d in drafts if d.verb == "propose"],
+                "component": components,
+                "declined_by": components,
+            },
             all_images=images,
             networks=[
                 *("ingress", "bridge", "host"),

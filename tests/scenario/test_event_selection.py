@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import inspect
 from collections.abc import Iterable
+from functools import cache
 from itertools import zip_longest
 from pathlib import Path
 from typing import Any
@@ -13,12 +14,15 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.checks import ScenarioBinding
+from swarmsim.api.states import Availability
 from swarmsim.api.values import format_duration
-from swarmsim.scenario.language.event_fields import KINDS, Holds, holds, keys_of
+from swarmsim.components import Orchestrator, Placement
+from swarmsim.scenario.language.event_fields import KINDS, Holds, holds, keys_of, selectable_keys
 from swarmsim.scenario.language.event_needs import RAFT_EVENTS, why_not_countable
 from swarmsim.scenario.language.problems import ScenarioError
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import to_json_value
+from tests.scenario.test_event_needs import WRITTEN
 
 Data = dict[str, Any]
 SHIPPED = Path(__file__).parents[2] / "scenarios"
@@ -44,15 +48,30 @@ FILES = [
     "orchestration/roles/locked-manager-needs-current-key",
     "orchestration/scheduler/rejections-count-as-failures",
     "regressions/snapshot-arrives-during-a-write",
+    "everyday/behind-traefik",
+    "everyday/registry-credentials",
+    "everyday/needs-database",
+    "incidents/moby-31135-manager-address-changes",
+    "incidents/moby-40797-start-first-deadlock",
+    "components/autoscaler",
+    "disks/wiped-log",
+    "disks/torn-record",
+    "disks/corrupt-log",
+    "identity/managers-replaced",
+    "identity/swarm-off-100-days",
+    "limitations/join-left-unfinished",
+    "situations/host-ports",
 ]
 FIELDS = [(kind, key) for kind in ev.EVENTS for key in keys_of(kind)]
 NAMES = (Holds.NODE, Holds.SERVICE, Holds.TASK, Holds.NETWORK, Holds.OBJECT, Holds.TARGET, Holds.IMAGE, Holds.ENTRY)
+ON_WORKERS = {"constraints": ["node.role==worker"]}
+LATE_SCALE = {"at": "11s", "scale": "web", "replicas": 4}
 SWARM: Data = {
     "cluster": {"managers": 3, "workers": 3},
     "networks": {"back": {}, "back-2": {}},
     "services": {
         "web": {"image": "web:2-rc1", "networks": ["back"], "deploy": {"replicas": 3}},
-        "web-admin": {"image": "nginx:1.27", "networks": ["back-2"]},
+        "web-admin": {"image": "nginx:1.27", "networks": ["back-2"], "deploy": {"placement": ON_WORKERS}},
         "job": {"image": "job:1", "deploy": {"mode": "replicated-job"}, "x-sim": {"run": "1s"}},
     },
     "timeline": [
@@ -71,6 +90,39 @@ RAFT: Data = {
     ],
     "duration": "6s",
 }
+
+
+APPENDED = {"managers": 5, "raft": {"rules": "textbook", "spare": ["m4", "m5"], "membership": "appended"}}
+
+
+class Decline(Placement):
+    def choose(self, task: Any, nodes: Any) -> None:
+        return None
+
+
+class Drain(Orchestrator):
+    def handle(self, changes: Any, out: Any) -> Any:
+        for node in self.store.nodes.values():
+            if node.hostname == "w1" and node.spec.availability is Availability.ACTIVE and out.now > 5_000_000:
+                yield from self.api.set_availability(node, Availability.DRAIN, out)
+
+
+#: For the fields that are empty in the other runs.
+RARE: dict[str, Data] = {
+    "refused": SWARM | {"timeline": [{"at": "10s", "leave": "managers"}]},
+    "repaired": SWARM | {"timeline": [{"at": "10s", "crash": ["w1", "w2"]}, {"at": "20s", "recover": "w1"}]},
+    "wedged": {
+        "cluster": {"managers": 2},
+        "timeline": [{"at": "10s", "join": "n1"}, {"at": "10s", "disk": "leader", "is": "stalled", "for": "70s"}],
+    },
+    "components": SWARM | {"timeline": [LATE_SCALE], "components": [f"{__name__}:Decline", f"{__name__}:Drain"]},
+    "joint": RAFT
+    | {"cluster": APPENDED, "timeline": [{"at": "1s", "change_members": "leader", "add": ["m4", "m5"], "drop": "m3"}]},
+    "timed": RAFT | {"timeline": [{"at": "1s", "set_timer": "m2", "left": "50ms"}]},
+}
+SOURCES: dict[str, str | Data] = {**{file: file for file in FILES}, "swarm": SWARM, "raft": RAFT, **WRITTEN, **RARE}
+#: These fields have the names of a count's own keys, so they select nothing.
+COUNT_KEYS = {"count", "until"}
 
 
 def as_written(event: Any, key: str, result: swarmsim.Result) -> Any:
@@ -100,8 +152,10 @@ def fired(result: swarmsim.Result, count: int) -> list[bool]:
     return [f"seen{i}x" in reached for i in range(count)]
 
 
-@pytest.mark.parametrize("source", [*FILES, SWARM, RAFT], ids=[*FILES, "swarm", "raft"])
-def test_each_value_of_a_run_selects_its_event_and_no_longer_name(source: str | Data) -> None:
+@cache
+def examples_of(name: str) -> tuple[swarmsim.Result, dict[tuple[str, str], Any], dict[tuple[str, str], int]]:
+    """Return a run, one of its events for each field that can be counted, and a time just before that event."""
+    source = SOURCES[name]
     scenario = swarmsim.load(SHIPPED / f"{source}.yaml") if isinstance(source, str) else swarmsim.Scenario(**source)
     first = swarmsim.run(scenario)
     is_forced = any(first.trace.of(ev.NewClusterForced))
@@ -110,18 +164,35 @@ def test_each_value_of_a_run_selects_its_event_and_no_longer_name(source: str | 
     for at, event in ((recorded.at, recorded.event) for recorded in first.trace if recorded.at):
         name = type(event).__name__
         if not why_not_countable(name, bool(scenario.cluster.only)) and not (is_forced and name in RAFT_EVENTS):
-            for key in {*keys_of(type(event))} - {"count", "until"}:
+            for key in {*keys_of(type(event))} - COUNT_KEYS:
                 is_better = (name, key) not in examples or not getattr(examples[name, key], key, True)
                 if is_better and holds(type(event), key) is not Holds.INTERNAL:
                     examples[name, key], since[name, key] = event, at - 1
     if any(first.trace.of(ev.RepairMade)):
         del examples["FaultStarted", "duration"]  # the repair fills it in later
+    return first, examples, since
+
+
+@pytest.mark.slow
+def test_the_runs_have_a_value_for_every_field_that_can_be_counted() -> None:
+    countable = [kind for name, kind in KINDS.items() if not all(why_not_countable(name, x) for x in (False, True))]
+    wanted = {(kind.__name__, key) for kind in countable for key in {*selectable_keys(kind)} - COUNT_KEYS}
+    wanted.remove(("FaultStarted", "unmountable"))  # it is filled in later, so only a count sees it
+    examples = (example for name in SOURCES for example in examples_of(name)[1].items())
+
+    assert wanted - {field for field, event in examples if getattr(event, field[1], 0) not in ("", (), None)} == set()
+
+
+@pytest.mark.parametrize("name", SOURCES)
+def test_each_value_of_a_run_selects_its_event_and_no_longer_name(name: str) -> None:
+    first, examples, since = examples_of(name)
+    scenario = first.scenario
     cases = sorted(examples.items())
     selections = [{"event": name, key: as_written(event, key, first)} for (name, key), event in cases]
 
     result = with_selections(scenario, selections, selections, [since[field] for field, _ in cases])
 
-    assert len(cases) > 30
+    assert len(cases) > 10
     assert [keys for keys, has in zip(selections, fired(result, len(cases)), strict=True) if not has] == []
     assert [verdict.name for verdict in result.verdicts[: len(cases)] if verdict.state != "FAIL"] == []
     binding = ScenarioBinding(result.scenario, result.history)
@@ -168,8 +239,11 @@ def test_a_name_or_a_message_is_declared_as_text() -> None:
         (SWARM, {"event": "HeartbeatExpired", "node": "workers"}, True),
         (SWARM, {"event": "HeartbeatExpired", "node": "managers"}, False),
         (SWARM, {"event": "NodeChanged", "message": "Heartbeat"}, True),
+        (SWARM, {"event": "ServiceChanged", "constraints": "node.role == Worker"}, True),
+        (SWARM, {"event": "ServiceChanged", "constraints": "node.role != worker"}, False),
+        (SWARM, {"event": "NodeChanged", "addr": "192.168.0.40"}, False),
         (RAFT, {"event": "EntriesAppended", "values": "x=1"}, True),
-        (RAFT, {"event": "EntriesAppended", "values": ["x=1", "x=2"]}, False),
+        (RAFT, {"event": "EntriesAppended", "values": ["x=1", "x=1"]}, False),
         (RAFT, {"event": "MembershipChanged", "members": "m4"}, True),
         (RAFT, {"event": "MembershipChanged", "members": ["m4", "m1..m3"]}, True),
         (RAFT, {"event": "MembershipChanged", "members": ["m1..m5"]}, False),
@@ -219,6 +293,12 @@ def test_a_verdict_gives_the_unit_of_a_bare_time() -> None:
         {"event": "HostCrashed", "node": "leader"},
         {"event": "HostCrashed", "node": "node of event"},
         {"event": "HostCrashed", "how": "powr"},
+        {"event": "ServiceChanged", "constraints": "node.role"},
+        {"event": "NodeChanged", "addr": "192.168.0"},
+        {"event": "NodeChanged", "arch": "amd64"},
+        {"event": "NodeChanged", "engine": 29},
+        {"event": "FaultStarted", "is_": "ful"},
+        {"event": "StepSent", "variant": "forced"},
     ],
     ids=str,
 )
@@ -228,6 +308,11 @@ def test_a_value_that_can_never_match_is_refused_in_both_places(keys: Data) -> N
         swarmsim.Scenario(**SWARM | {"timeline": [*SWARM["timeline"], {"name": "seen", "when": keys}]})
     with pytest.raises(ScenarioError, match=field):
         swarmsim.Scenario(**SWARM, expect=[keys])
+
+
+def test_a_value_that_no_entry_proposes_is_refused() -> None:
+    with pytest.raises(ScenarioError, match="`values`"):
+        swarmsim.Scenario(**RAFT, expect=[{"event": "EntriesApplied", "values": "x", "count": 0}])
 
 
 @pytest.mark.parametrize(("zone", "state"), [("a", "PASS"), ("ab", "UNKNOWN")])

@@ -8,7 +8,9 @@ from functools import cache
 from types import NoneType
 from typing import Any, get_args, get_origin
 
+from swarmsim.api.constraints import parse_constraint
 from swarmsim.api.image_names import matches_reference
+from swarmsim.api.objects import DOCKER_VERSION
 from swarmsim.text import format_names, suggest
 from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.trace.events import EVENTS, EndlessLoopFound, TaskChanged
@@ -32,6 +34,8 @@ class Holds(Enum):
     IMAGE = auto()
     ENTRY = auto()
     PORT = auto()
+    ADDRESS = auto()
+    CONSTRAINT = auto()
     TIME = auto()
     MESSAGE = auto()
     VALUE = auto()  # a number, a flag or a word
@@ -43,19 +47,21 @@ _FIELDS = {
     Holds.NODE: "node nodes peer peers leader manager managers workers hosts via src dst to callers former holder "
     "asked_by asked_last candidate voted_for members outgoing helper remaining not_tried declined hostname "
     "never_suitable NodeChanged.id RoleTaken.id",
-    Holds.SERVICE: "service needs source proxy affected",
+    Holds.SERVICE: "service needs source proxy affected unmountable",
     Holds.TASK: "FaultStarted.tasks",
     Holds.NETWORK: "network",
     Holds.OBJECT: "name secrets sources",
-    Holds.TARGET: "target",
+    Holds.TARGET: "target ClientSaid.name",
     Holds.IMAGE: "image",
     Holds.ENTRY: "entry faults",
     Holds.PORT: "ports PortBlocked.port",
+    Holds.ADDRESS: "addr address old new",
+    Holds.CONSTRAINT: "constraints",
     Holds.TIME: "after delay duration grace heartbeat_period limit monitor per pull_delay refresh restart_delay "
     "run_time saved signalled_at silent start_time stop_grace takes timeout timer until update_delay wait within",
     Holds.MESSAGE: "changes detail error explanation lost message reason refused request text why",
     Holds.VALUE: "values ReadAsked.request ReadAnswered.request ContainerExited.why PullDenied.why",
-    Holds.INTERNAL: "id replacement session task",
+    Holds.INTERNAL: "id replacement session task template",
 }
 _HOLDS = {key: kind for kind, keys in _FIELDS.items() for key in keys.split()}
 
@@ -71,14 +77,18 @@ _TEXT_VALUES = {
     "declared_effect": tuple(filter(None, Effect)),
     "direction": ("both", "in", "out"),
     "disk_problem": ("full", "corrupt"),
+    "engine": (DOCKER_VERSION,),
     "fallback": ("TCP",),
     "health": ("starting", "healthy", "unhealthy"),
+    "is_": ("slow", "stalled", "full", "unreachable", "unauthorized", "endless", "failed", "rejected"),
+    "machines": ("raft", "node", "agent"),
     "mode": ("replicated", "global", "replicated-job", "global-job"),
     "off": _WAYS_OFF,
     "reaction": ("exit", "unhealthy", "fail"),
     "rule": ("voted", "older log", "has leader", "old term", "deposed"),
     "scope": ("limit", "node"),
-    "ClientSaid.kind": ("service", *_OBJECTS),
+    "variant": ("force", "remove", "network", "secret", "config"),
+    "ClientSaid.kind": ("service", "image", *_OBJECTS),
     "ConnectionDelayed.how": ("retransmits", "dials again"),
     "ContainerExited.why": ("exited", "killed", "stopped", "crash"),
     "HostCrashed.how": _WAYS_OFF,
@@ -199,6 +209,8 @@ def is_match(kind: Holds, value: str, text: str) -> bool:
             return value == text or matches_reference(text, value)
         case Holds.PORT:  # `7946/tcp`, or `*:8080->80/tcp`, whose published port is 8080
             return value in (text, *re.findall(r"\d+", text)[:1])
+        case Holds.CONSTRAINT:
+            return value == parse_constraint(text).text.lower()
         case Holds.MESSAGE:
             return _is_part(value, text)
     return value == text

@@ -157,6 +157,7 @@ class KnownNames:
     all_images: Sequence[str] = ()  # also those that are named by digest
     networks: Sequence[str] = ()
     objects: Sequence[str] = ()  # secrets, configs, the sources of mounts, and the targets of steps
+    texts: Mapping[str, Sequence[str]] = field(default_factory=dict)  # by field of an event: what the file can give it
     has_live_entries: bool = False  # or will get them, in a lesson
     roles_unknown: bool = False  # only the run can show whether a host is in a swarm, and in which role
     has_own_logic: bool = False  # the scenario has a user's command or orchestrator

@@ -8,8 +8,10 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
+from ipaddress import ip_address
 from typing import Any
 
+from swarmsim.api.constraints import parse_constraint
 from swarmsim.api.image_names import normalize_reference, split_tag
 from swarmsim.api.values import parse_any_duration
 from swarmsim.text import closest_match, describe_value, format_names, suggest
@@ -53,8 +55,12 @@ def _parse_value(kind: Any, key: str, value: Any, known: KnownNames, is_awaited:
         return [""]
     if holds is Holds.TIME and (value is not None or not has_type(kind, key, type(None))):
         return [str(_parse_time(value))]
+    if holds is Holds.ADDRESS:
+        return [str(ip_address(str(value)))]
+    if holds is Holds.CONSTRAINT:
+        return [parse_constraint(str(value)).text.lower()]
     if holds in (Holds.TIME, Holds.MESSAGE, Holds.PORT, Holds.VALUE):
-        return [_parse_word(kind, key, value)]
+        return [_parse_word(kind, key, value, () if known.has_live_entries else known.texts.get(key, ()))]
     try:
         return _parse_name(holds, value, known, is_awaited)
     except ValueError:
@@ -75,8 +81,9 @@ def _parse_time(value: Any) -> int:
     return int(value)
 
 
-def _parse_word(kind: Any, key: str, value: Any) -> str:
-    text, holds, fixed = str(value), event_fields.holds(kind, key), event_fields.fixed_values(kind, key)
+def _parse_word(kind: Any, key: str, value: Any, in_file: Sequence[str]) -> str:
+    text, holds = str(value), event_fields.holds(kind, key)
+    fixed = [*event_fields.fixed_values(kind, key), *dict.fromkeys(in_file)]
     is_number = has_type(kind, key, int) and re.fullmatch(r"-?\d+", text)
     if is_number or any(event_fields.is_match(holds, text, word) for word in fixed):
         return text

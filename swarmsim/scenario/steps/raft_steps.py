@@ -40,10 +40,13 @@ class Propose(RaftStep):
     def detail(self, context: StepContext) -> str:
         return ", ".join(filter(None, (self.value, "" if self.entries == 1 else f"{self.entries} entries")))
 
+    @property
+    def text(self) -> str:
+        """The value that the entries have in the log."""
+        return "entry" if self.value is None else self.value
+
     def request(self, cluster: Cluster, context: StepContext) -> Any:
-        if self.value is None:
-            return messages.ProposeEntries(self.entries)
-        return messages.ProposeEntries(self.entries, self.value)
+        return messages.ProposeEntries(self.entries, self.text)
 
     def format_answer(self, answer: Any) -> str:
         return f"has it at index {answer}" if self.entries == 1 else f"has them up to index {answer}"
