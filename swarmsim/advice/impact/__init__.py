@@ -3,5 +3,5 @@
 services.py       the time that each service was down, degraded or unreachable, and why it did not recover
 quorums.py        the time that a clustered application, such as etcd, had no quorum
 entry_points.py   the time that any of the services behind a port or route gave no answer
-unrouted.py       finds the services that Traefik skips, and `ended_routes.py` the routes that a deploy ends
+ended_routes.py   the routes that a deploy ends
 """

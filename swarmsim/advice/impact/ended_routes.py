@@ -14,7 +14,7 @@ from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.scenario.compose.convert import NAMESPACE_LABEL
 from swarmsim.scenario.steps.proxy import traefik_options
 from swarmsim.scenario.workload.entry_points import addresses_in, proxies_for, rules_in, settings_of
-from .unrouted import traefiks_for
+from swarmsim.scenario.workload.unrouted import traefiks_for
 
 _Specs = Mapping[str, ServiceSpec]
 _UNREAD = "Traefik's swarm provider needs its labels in `deploy.labels`, and its docker provider in `labels`."

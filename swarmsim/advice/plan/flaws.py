@@ -6,7 +6,6 @@ import re
 from collections.abc import Iterator
 
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
-from swarmsim.advice.impact.unrouted import unrouted
 from swarmsim.api.specs import ContainerSpec
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.workload.entry_points import addresses_in
@@ -19,6 +18,7 @@ from swarmsim.scenario.workload.flaws import (
     refused_start,
     second_instance,
 )
+from swarmsim.scenario.workload.unrouted import unrouted
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import Predicate, capitalize_first
 from .changes import Action

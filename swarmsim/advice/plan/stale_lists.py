@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import Fix
-from swarmsim.advice.impact.unrouted import traefiks_for
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.values import Micros
 from swarmsim.scenario.steps.proxy import forwarding, is_traefik_for, listing_period
@@ -20,6 +19,7 @@ from swarmsim.scenario.steps.traefik import (
     possible_routes,
     virtual_ip_change,
 )
+from swarmsim.scenario.workload.unrouted import traefiks_for
 from swarmsim.text import format_range, join_and
 from swarmsim.trace.application import RequestPath
 from .changes import Action

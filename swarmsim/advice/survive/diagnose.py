@@ -24,7 +24,6 @@ from functools import cached_property
 
 from swarmsim.advice.impact.quorums import quorum_impact
 from swarmsim.advice.impact.services import Impact, desired_tasks, rejection_error
-from swarmsim.advice.impact.unrouted import unrouted
 from swarmsim.analysis.history.members import Membership
 from swarmsim.analysis.history.missing import final_statuses, main_phase
 from swarmsim.analysis.history.reasons import Reason
@@ -53,6 +52,7 @@ from swarmsim.scenario.workload.flaws import (
 )
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
+from swarmsim.scenario.workload.unrouted import unrouted
 from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, needs_single_writer
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
 from swarmsim.text import Predicate, format_length, join_and

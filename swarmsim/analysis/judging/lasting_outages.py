@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 
 from swarmsim.api.values import format_duration
 from swarmsim.scenario.compose.findings import Cause
-from swarmsim.text import count_of, format_seconds
+from swarmsim.text import capitalize_first, count_of, format_seconds
 from swarmsim.trace.events import ContainerExited, FaultStarted, OutOfMemory
 from swarmsim.trace.routes import MAX_WAIT, Obstacle
 from ..checks import UNKNOWN
@@ -40,6 +40,7 @@ def lasting_outages(result: FinishedRun) -> Iterator[Harm]:
             harm = harm or _awaited_crash(history, name)
         if harm is not None:
             yield harm
+    yield from _skipped_by_proxy(result)
     if convergence_verdict(result).passed and history.entries.actions:
         last_instant = Period(history.end, history.end + 1)
         if stalled := describe_stalled_leader(history, last_instant):
@@ -150,3 +151,14 @@ def _unreachable(result: FinishedRun, name: str) -> Harm | None:
     fact = f"{name} is unreachable from {format_seconds(since)} to the end"
     fact += "" if doubt else f": {status.detail}"
     return Harm(HarmKind.UNREACHABLE, name, fact, since, (Cause.NO_ROUTE,), "serving: 0..", doubt=doubt)
+
+
+def _skipped_by_proxy(result: FinishedRun) -> Iterator[Harm]:
+    """Report the services whose final labels ask Traefik for a route, and certainly get none."""
+    specs = [service.spec for service in result.cluster.store().services.values()]
+    for spec in (spec for spec in specs if spec.labels):
+        from swarmsim.scenario.workload.unrouted import missing_route
+
+        if (flaw := missing_route(spec, specs)) and not flaw.doubt:
+            fact = f"{spec.name} {flaw.effect}: {flaw.reason}. {capitalize_first(flaw.advice)}"
+            yield Harm(HarmKind.UNREACHABLE, spec.name, fact, result.history.end, (Cause.NO_ROUTE,))

@@ -4,6 +4,7 @@ facts.py          a service's data, ports and eligible nodes
 roles.py          classifies each service: stateless, singleton, stateful, cluster member or job
 dependencies.py   guesses which services a service needs
 entry_points.py   finds the services behind each published port and proxy route
+unrouted.py       finds the services that Traefik skips
 times.py          how long its containers take to start and to stop
 data_risks.py     decides whether a new container finds the old one's data, from two layouts of `data_layout.py`
 writers.py        decides why two containers write the same data, and whether that is an error

@@ -302,3 +302,28 @@ def test_a_replica_on_a_node_whose_loss_is_not_noticed_yet_is_no_lasting_harm() 
 @pytest.mark.parametrize("fault", [blocked(4789), blocked(7946), {"at": "10s", "freeze": "m1"}])
 def test_a_fault_that_is_due_to_end_after_the_run_is_no_lasting_harm(fault: Keys, keys: Keys, state: str) -> None:
     assert run({"web": WEB}, fault | keys, duration="90s").state == state
+
+
+ROUTED = {"traefik.http.routers.web.rule": "Host(`a`)", "traefik.docker.network": "edge"}
+SKIPPED = ROUTED | {"traefik.swarm.network": "edge"}
+
+
+@pytest.mark.parametrize(
+    ("image", "labels", "later", "accept", "is_harm"),
+    [
+        ("traefik:v3.4", SKIPPED, {}, [], True),
+        ("traefik:v3.4", ROUTED, SKIPPED, [], True),
+        ("traefik:v3.4", ROUTED, {}, [], False),
+        ("traefik:v2.11", SKIPPED, {}, [], False),
+        ("traefik:v3.4", SKIPPED, {}, ["no-route"], False),
+    ],
+)
+def test_a_service_that_traefik_skips_at_the_end_is_harm(
+    image: str, labels: Keys, later: Keys, accept: list[str], is_harm: bool
+) -> None:
+    web = {"image": "web:1", "networks": ["edge"], "deploy": {"labels": labels}, "x-sim": {"accept": accept}}
+    timeline = [{"at": "10s", "update": "web", "deploy": {"labels": later}}] if later else []
+
+    result = run({"proxy": {"image": image, "networks": ["edge"]}, "web": web}, *timeline, networks={"edge": {}})
+
+    assert harm_of(result) == [("unreachable", "web")] * is_harm

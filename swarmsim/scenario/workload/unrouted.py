@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from swarmsim.api.specs import ContainerSpec, Replicated, ServiceSpec, TaskSpec
-from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.steps.proxy import listing_period
-from swarmsim.scenario.steps.traefik import Mistake, is_exposed, possible_routes
-from swarmsim.scenario.workload.entry_points import proxies_for
-from swarmsim.scenario.workload.flaws import Flaw
-from swarmsim.scenario.workload.variable_mask import variable_uses
 from swarmsim.text import Predicate
+from ..loader import Scenario
+from ..steps.proxy import listing_period
+from ..steps.traefik import Mistake, is_exposed, possible_routes
+from .entry_points import proxies_for
+from .flaws import Flaw
+from .variable_mask import variable_uses
 
 #: Stands for a Traefik that is not among the known services. Its version is unknown.
 OUTSIDE_TRAEFIK = ServiceSpec("traefik", TaskSpec(ContainerSpec("traefik")))
@@ -21,6 +21,8 @@ _ADVICE = {
     Mistake.NO_VIRTUAL_IP: "remove the label that asks for the virtual IP",
     Mistake.NOT_A_BOOLEAN: "remove the lbswarm label, or correct its value",
 }
+_GETS_NO_ROUTE = Predicate("gets", "get", "no route from Traefik")
+_MAY_GET_NO_ROUTE = Predicate("may get", "may get", "no route from Traefik")
 _UNKNOWN_VERSION = "That depends on the version of Traefik, which is not known."
 _UNKNOWN_VALUE = "Its labels use a variable, which may have another value in the real deploy."
 
@@ -29,19 +31,24 @@ def unrouted(scenario: Scenario, other_services: Sequence[ServiceSpec] = ()) -> 
     """Yield the services that Traefik skips. The proxy may be among `other_services`, which are not checked."""
     specs = [*scenario.services.values(), *other_services]
     for service in scenario.services.values():
-        if service.mode == Replicated(0) or not is_exposed(service):
-            continue
-        proxies = (proxy for proxy in traefiks_for(service, specs) if listing_period(proxy, service))
-        routes = [route for proxy in proxies for route in possible_routes(proxy.task.container.image, service)]
-        mistake = next((route.mistake for route in routes if route.mistake), None)
-        if mistake is None:
-            continue
-        doubt = "" if all(route.mistake for route in routes) else _UNKNOWN_VERSION
-        if mistake is Mistake.NOT_A_BOOLEAN and _labels_use_variables(scenario, service.name):
-            doubt = _UNKNOWN_VALUE
-        singular, plural = ("may get", "may get") if doubt else ("gets", "get")
-        predicate = Predicate(singular, plural, "no route from Traefik")
-        yield service.name, Flaw(predicate, mistake.value, _ADVICE[mistake], doubt)
+        if flaw := missing_route(service, specs):
+            if flaw.reason == Mistake.NOT_A_BOOLEAN.value and _labels_use_variables(scenario, service.name):
+                flaw = flaw._replace(predicate=_MAY_GET_NO_ROUTE, doubt=_UNKNOWN_VALUE)
+            yield service.name, flaw
+
+
+def missing_route(service: ServiceSpec, specs: Sequence[ServiceSpec]) -> Flaw | None:
+    """Return why the Traefik among `specs`, or one outside them, skips the service."""
+    if service.mode == Replicated(0) or not is_exposed(service):
+        return None
+    proxies = (proxy for proxy in traefiks_for(service, specs) if listing_period(proxy, service))
+    routes = [route for proxy in proxies for route in possible_routes(proxy.task.container.image, service)]
+    mistake = next((route.mistake for route in routes if route.mistake), None)
+    if mistake is None:
+        return None
+    if all(route.mistake for route in routes):
+        return Flaw(_GETS_NO_ROUTE, mistake.value, _ADVICE[mistake])
+    return Flaw(_MAY_GET_NO_ROUTE, mistake.value, _ADVICE[mistake], _UNKNOWN_VERSION)
 
 
 def traefiks_for(service: ServiceSpec, specs: Sequence[ServiceSpec]) -> list[ServiceSpec]:
