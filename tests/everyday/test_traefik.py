@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.advice.impact.unrouted import unrouted
 from swarmsim.analysis.history import History
 from swarmsim.api.specs import ResolutionMode, ServiceSpec
 from swarmsim.scenario.docker_import.redaction import needed_labels
@@ -21,6 +20,7 @@ from swarmsim.scenario.steps.traefik import (
     versions_of,
     virtual_ip_change,
 )
+from swarmsim.scenario.workload.unrouted import unrouted
 from swarmsim.trace.reader import read_trace
 from swarmsim.trace.recorder import line
 from .test_clients import UPDATE, lost, via_proxy

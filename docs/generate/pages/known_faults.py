@@ -7,17 +7,13 @@ from collections.abc import Iterator
 ADVICE = """\
 - **`plan`** gives the duration of a deploy, and judges `--max-downtime` and lost requests, as if a database with the
   finding `no-start` had started. That finding is an error anyway.
-  If a deploy shrinks a cluster such as etcd, `plan` takes the quorum from the old number of members. It may report
-  `cluster-down` although you have already removed members with the cluster's own tools.
 - **`why`** assumes that a container which failed within two minutes wrote no data. If its successor runs on another
   node, the move is not reported. "It also affects" can name services that would have changed anyway. A MongoDB replica
   set with only two members is taken for separate databases. A version that another service has run on the same volume
   is not named. If a program crashes after an update of only its placement, `why` assumes that a rollback does not help.
   A writable bind mount of configuration files is taken for data.
 - **`survive`** leaves a lasting outage after `clean-exit` or `unhealthy` out of its table of services if the cell has
-  another outage to show. Only the finding reports it then.
-  Against a baseline, a change of replicas can move another service onto the leader, whose loss takes longer to notice.
-  If that happens with most seeds, the outage counts as worse; record the baseline again."""
+  another outage to show. Only the finding reports it then."""
 
 RUNS = """\
 - **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.

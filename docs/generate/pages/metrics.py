@@ -154,7 +154,8 @@ def page() -> Iterator[str]:
             ),
             (
                 "[`survive --baseline`](../survive.md#fail-only-for-what-is-new)",
-                "`recovery` and the longest time down, for each finding, against the same kind of failure too",
+                "`recovery` and the longest time down, for each finding, against the same kind of failure too, "
+                "and apart for failures that take away the leader",
                 f"{TOLERANCE:.0%} plus 1 s",
             ),
             (

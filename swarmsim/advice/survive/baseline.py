@@ -23,7 +23,6 @@ import json
 import math
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
-from itertools import starmap
 from typing import Any, NamedTuple
 
 from swarmsim.advice.findings.protections import CONSTRAINTS, ORDER, PARALLELISM, Settings, lost_protections
@@ -70,14 +69,33 @@ class Damage(NamedTuple):
     #: The longest time until the service is back (`back_after` in the JSON report).
     longest: float
     kind: str = ""  # the prefix of the failure case that has these times
+    loses_leader: bool = False  # in that failure case
     cases: tuple[Damage, ...] = ()  # all the failure cases that show the finding
 
+    @property
+    def worst_cases(self) -> list[Damage]:
+        """The worst failure case, and the cases that differ from it in whether they take away the leader."""
+        return [self, *(case for case in self.cases if case.loses_leader != self.loses_leader)]
+
     def is_worse_than(self, old: Damage) -> bool:
-        """Chance can make another kind of failure the worst one, so the old times of that kind count too."""
-        alike = [old, *(case for case in old.cases if case.kind == self.kind)]
-        times = (self.down, max(case.down for case in alike)), (self.longest, max(case.longest for case in alike))
-        is_longer = any(new > previous * (1 + TOLERANCE) + 1 for new, previous in times)
+        is_longer = any(case.is_longer_than(old, case is self) for case in self.worst_cases)
         return is_longer or (self.severe and not old.severe) or (self.in_updates and not old.in_updates)
+
+    def is_longer_than(self, old: Damage, is_worst: bool) -> bool:
+        """Compare like with like, as chance decides which kind of failure is the worst, and what runs on the leader.
+
+        A lost leader takes longer to notice, so those outages neither hide the others nor are measured by them.
+        """
+        same_kind = [case for case in (old, *old.cases) if case.kind == self.kind]
+        alike = [case for case in same_kind if case.loses_leader == self.loses_leader]
+        with_leader = [case for case in (old, *old.cases) if not case.loses_leader]
+        if is_worst and (not with_leader or math.isinf(self.longest)):
+            alike = [old, *same_kind]
+        elif is_worst and not self.loses_leader:
+            decisive = [case for case in with_leader if kind_of(case.kind).affects_exit_code]
+            alike += (decisive or with_leader) if old.loses_leader else [old]
+        times = ((self.down, [case.down for case in alike]), (self.longest, [case.longest for case in alike]))
+        return any(new > max(previous, default=math.inf) * (1 + TOLERANCE) + 1 for new, previous in times)
 
     def is_like(self, old: Damage) -> bool:
         """Return whether it is no worse. Even the shortest time down is worse than none."""
@@ -85,12 +103,13 @@ class Damage(NamedTuple):
 
     def as_json(self) -> dict[str, Any]:
         down, longest = (None if math.isinf(time) else time for time in (self.down, self.longest))
-        times = {"down": down, "back_after": longest}
+        times = {"down": down, "back_after": longest, "loses_leader": self.loses_leader}
         return {"kind": self.kind, **times, "severe": self.severe, "in_updates": self.in_updates}
 
     @classmethod
     def from_json(cls, keys: Mapping[str, Any]) -> Damage:
-        return _outage(keys["kind"], keys)._replace(severe=bool(keys["severe"]), in_updates=bool(keys["in_updates"]))
+        outage = _outage(keys["kind"], keys, bool(keys.get("loses_leader")))
+        return outage._replace(severe=bool(keys["severe"]), in_updates=bool(keys["in_updates"]))
 
 
 #: Keyed by the cause and the service's short name, as in the JSON report.
@@ -142,7 +161,8 @@ def _rare_outages(report: Report, surveyor: Surveyor) -> Iterator[dict[str, Any]
         for (cause, service), damage in _damages(failures_and_findings(again)).items():
             previous = known.get((cause, service))
             if damage.cases and (previous is None or damage.is_worse_than(previous)):
-                yield {"cause": cause, "service": service, "seed": seed, **damage.as_json()}
+                for case in damage.worst_cases:
+                    yield {"cause": cause, "service": service, "seed": seed, **case.as_json()}
 
 
 def _further_seeds(report: Report) -> range:
@@ -204,16 +224,18 @@ def read_baseline(path: str) -> Baseline | None:
 def _damages(report: Mapping[str, Any], without: list[Shape] | None = None) -> Damages:
     """Read the findings of a JSON report, except those that hold only on the shapes in `without`."""
     rows = {row["name"]: row["services"] for row in report["failures"]}
+    leaderless = {row["name"] for row in report["failures"] if row.get("loses_leader")}
     damages = {}
     for finding in report["findings"]:
         for symptom in (each for each in finding["services"] if each.get("holds_on", []) != without):
             is_timed = finding["category"] in ("outage", "release")
             impacts = {name: rows.get(name, {}).get(symptom["service"], {}) for name in symptom["failures"] if is_timed}
-            worst = _outage(symptom["failure"], impacts.get(symptom["failure"], {}))
+            cases = {name: _outage(name, impact, name in leaderless) for name, impact in impacts.items()}
+            worst = cases.get(symptom["failure"]) or _outage(symptom["failure"], {})
             damages[finding["cause"], symptom["service"]] = worst._replace(
                 severe=bool(symptom.get("severe", symptom["fails"])),
                 in_updates=any(kind_of(name).group is FailureGroup.UPDATE for name in symptom["failures"]),
-                cases=tuple(starmap(_outage, impacts.items())),
+                cases=tuple(cases.values()),
             )
     return damages
 
@@ -223,12 +245,13 @@ def _rare_damages(report: Mapping[str, Any]) -> RareDamages:
     return group_pairs(((row["cause"], row["service"]), Damage.from_json(row)) for row in rows)
 
 
-def _outage(failure: str, impact: Mapping[str, Any]) -> Damage:
+def _outage(failure: str, impact: Mapping[str, Any], loses_leader: bool = False) -> Damage:
     """It is severe if it holds up an update. A crash loop never ends, and only `effect` records one."""
     times = (impact.get(key, 0) for key in ("down", "back_after"))
     down, longest = (math.inf if time is None else float(time) for time in times)
     is_endless = impact.get("effect") == "crash loop" or impact.get("update") == "stuck"
-    return Damage(bool(impact.get("update")), False, down, math.inf if is_endless else longest, kind_of(failure).prefix)
+    longest = math.inf if is_endless else longest
+    return Damage(bool(impact.get("update")), False, down, longest, kind_of(failure).prefix, loses_leader)
 
 
 def _outages(report: Mapping[str, Any]) -> Outages:
@@ -362,6 +385,8 @@ def _compare_symptoms(report: Report, baseline: Baseline) -> None:
     survey, damages, outages = report.survey, baseline.damages, baseline.outages
     compared = replace(survey, rows=[row for row in survey.rows if row.failure.prefix in baseline.kinds])
     data = failures_and_findings(replace(report, survey=compared, other=None))
+    if baseline.protections is None:  # it does not say which failures take away the leader
+        data["failures"] = [row | {"loses_leader": False} for row in data["failures"]]
     current, current_outages = _damages(data), _outages(data)
     may_lack_findings = baseline.fail_on != set(report.policy.fail_on or ())
     may_lack_findings |= baseline.protections is not None and report.policy.fail_on is None
@@ -369,7 +394,7 @@ def _compare_symptoms(report: Report, baseline: Baseline) -> None:
         key = cause, report.short_name(service)
         previous = damages.get(key)
         is_error = _is_error(report, symptom)
-        is_rare = any(not current[key].is_worse_than(old) for old in baseline.rare.get(key, ()))
+        is_rare = key in baseline.rare and not current[key].is_worse_than(_merged(previous, baseline.rare[key]))
         is_in_failures = may_lack_findings and _is_known_outage(symptom, key[1], current_outages, outages)
         if cause is Cause.NO_MANAGER and not symptom.problem.weight and (Cause.QUORUM_LOST, "") in damages:
             symptom.baseline = "unchanged"  # a mere risk, which follows from the known loss of the quorum
@@ -389,6 +414,14 @@ def _compare_symptoms(report: Report, baseline: Baseline) -> None:
         else:
             symptom.fails, symptom.is_unknown_to_baseline = False, True
     survey.pass_unless_failing(baseline.kinds)
+
+
+def _merged(usual: Damage | None, rare: list[Damage]) -> Damage:
+    """Return what a finding would be if the further seeds were among the first ones."""
+    known = [*rare, usual] if usual else rare
+    worst = max(known, key=lambda damage: (damage.down, damage.longest))
+    severe, in_updates = any(damage.severe for damage in known), any(damage.in_updates for damage in known)
+    return worst._replace(severe=severe, in_updates=in_updates, cases=(*known, *(usual.cases if usual else ())))
 
 
 def _was_judged_otherwise(symptom: Symptom) -> bool:

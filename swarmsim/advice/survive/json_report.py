@@ -20,8 +20,9 @@ Times are in seconds, and `null` means never.
   services for which it `keeps_data`, its `costs` and `caveats`, and a `result`: `saves`, `keeps data`, `costs`,
   `harmful`, `uncertain`, `no difference` or `not measured`. `only_for_updates` lists the other fixes.
 - `counts`: the number of findings in each category.
-- `failures`: each failure case with its `name`, `state`, `median` and `worst` recovery time, `requests` and affected
-  `services`. A service has `down`, `degraded`, `back_after`, `longest_unreachable` and `total_unreachable`. The last
+- `failures`: each failure case with its `name`, `state`, `median` and `worst` recovery time, `requests`, whether it
+  `loses_leader`, and the affected `services`.
+  A service has `down`, `degraded`, `back_after`, `longest_unreachable` and `total_unreachable`. The last
   two include the time down, each for its worst seed. If it was unreachable for longer than down, it also has
   `why_unreachable` and `unreachable_seed`.
 - `fail_on`: the categories that `--fail-on` named.
@@ -29,7 +30,7 @@ Times are in seconds, and `null` means never.
   has no `baseline` key if the baseline does not list its cause or the kind of its `failure`, or if it is
   taken for chance.
 - `rare_outages`: only in a baseline, the outages that four further seeds add. Each has its `cause`, `service`, `seed`,
-  `kind` of failure, `down` and `back_after`, and says whether it is `severe` and happens `in_updates`.
+  `kind` of failure, `down` and `back_after`, and says whether it is `severe`, happens `in_updates` and `loses_leader`.
 - `entry_points`: each has a `name` and the services that it goes `through`. Its `down`, `longest_unreachable`,
   `total_unreachable` and `why_unreachable` are given by failure case.
 - `roles`, `dependencies`, `data_places`: what each service is, what it needs, and where its data is.
@@ -262,6 +263,7 @@ def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:
         "name": row.failure.name,
         "what": row.failure.description,
         "state": "PASS" if row.passed else "FAIL",
+        "loses_leader": any(trial.loses_leader for trial in row.trials),
         "median": _number(row.median),
         "worst": _number((worst.longest_outage or 0.0) if worst.recovered else float("inf")),
         "service": worst.service,

@@ -54,6 +54,7 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
     result = replace(result, desired_only=True)  # a global service survives the loss of a node
     history, short_name = result.history, result.scenario.stack.short_name
     hide = VariableMask.of(result.scenario).apply
+    trial.loses_leader = bool(history.without_leader)
     trial.left_behind = list(map(hide, describe_left_behind(history)))
     trial.overcommitted = next(iter(overcommitted(result.scenario, history.trace)), "")
     for name, impact in impacts(history).items():

@@ -120,6 +120,7 @@ class Trial(RunRecord):
 
     failure: str = ""  # "" for the deployment without a failure
     shape: Shape | None = None  # set for the runs on the smaller shapes, if several are judged
+    loses_leader: bool = False
     outages: dict[str, float] = field(default_factory=dict)  # the longest outage of each affected service
     service: str = ""  # the worst affected service; the next five fields describe it
     longest_outage: float | None = None

@@ -113,7 +113,10 @@ def test_fail_on_all_repeats_the_runs_of_the_baseline(first: str, command: Comma
 
 def damage(worst: str, **back_after: float) -> Any:
     """Return what a baseline says of a finding that these failure cases show."""
-    rows = [{"name": name, "services": {"web": {"back_after": time, "seed": 1}}} for name, time in back_after.items()]
+    rows = [
+        {"name": name, "loses_leader": name in ("leader", "cut"), "services": {"web": {"back_after": time, "seed": 1}}}
+        for name, time in back_after.items()
+    ]
     symptom = {"service": "web", "failure": worst, "failures": list(back_after), "fails": False}
     findings = [{"cause": "one-replica", "category": "outage", "services": [symptom]}]
     Path("written.json").write_text(json.dumps({"seeds": [1], "failures": rows, "findings": findings}))
@@ -131,6 +134,35 @@ def test_a_time_is_compared_with_that_of_the_same_kind_of_failure(
     monkeypatch.chdir(tmp_path)
 
     assert damage(worst, **{worst: time}).is_worse_than(damage("oom", oom=27, reboots=44)) is is_worse
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "is_worse"),
+    [
+        ({"off": 18, "oom": 6}, {"leader": 47, "oom": 6}, False),
+        ({"off": 18, "oom": 6}, {"leader": 67, "oom": 26}, True),
+        ({"leader": 47, "off": 18}, {"off": 38}, True),
+        ({"leader": 47, "off": 18}, {"leader": 67}, True),
+        ({"leader": 47}, {"cut": 67}, True),
+    ],
+)
+def test_an_outage_with_the_loss_of_the_leader_is_compared_only_with_its_like(
+    old: dict[str, float], new: dict[str, float], is_worse: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+
+    assert damage(next(iter(new)), **new).is_worse_than(damage(next(iter(old)), **old)) is is_worse
+
+
+@pytest.mark.slow
+def test_a_slower_restart_fails_wherever_the_seeds_place_the_service(survive: Survive) -> None:
+    options = "--managers 3 --workers 2 --baseline known.json"
+    others = {"api": {"image": "api:1", "deploy": {"replicas": 2}}, **web(replicas=2)}
+    survive(others | {"worker": {"image": "worker:1"}}, f"{options} --update-baseline")
+
+    slower = {"worker": {"image": "worker:1", "deploy": {"restart_policy": {"delay": "20s"}}}}
+
+    assert (survive("site.yml", options).code, survive(others | slower, options).code) == (0, 1)
 
 
 def test_more_replicas_do_not_make_a_known_crash_loop_worse(survive: Survive) -> None:
