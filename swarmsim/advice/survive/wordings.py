@@ -160,7 +160,7 @@ WORDINGS = {
     Cause.NO_HEALTHCHECK: Wording(
         "healthcheck",
         "The file has no health check, so a container that does not answer still counts as running. "
-        "Ignore this if the image has a HEALTHCHECK.",
+        "Ignore this if the image has a HEALTHCHECK that the file does not disable.",
         "Otherwise, add a `healthcheck`.",
     ),
     Cause.PROTECTION_LOST: Wording(
