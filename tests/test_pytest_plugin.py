@@ -196,6 +196,7 @@ def test_judged_too_early(docker_swarm):
 )
 def test_controller(docker_swarm, rest):
     docker_swarm.start_controller([sys.executable, "-c", WEB + rest])
+    scale(1)  # this is no write of the controller
     docker_swarm.step("20s")
 """
 

@@ -241,7 +241,7 @@ class CommandSession:
             process = await _spawn(finished.command, environ, output, interactive, copy, killer)
             if self._in_background:
                 clock.known_pids.add(process.pid)
-                clock.controller_pids = {process.pid}
+                clock.controller_pids, clock.has_controller = {process.pid}, True
                 clock.is_stopped = False
             else:
                 clock.track(process.pid, set(), REQUEST_LATENCY, limit)

@@ -17,7 +17,6 @@ from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import COMMAND_VERDICT, Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import count_of, format_seconds
-from swarmsim.trace.events import StepAnswered
 from ..serve.real_clocks import Doubt
 from .records import FinishedCommand, last_lines
 
@@ -109,7 +108,7 @@ def with_controller(result: Result, done: FinishedCommand) -> Result:
         problems = tuple(violation("left-simulation", "{text}", text=text, at=done.ended_at) for text in done.escapes)
         verdict = replace(verdict, state=FAIL, seen=done.escapes[0], violations=problems)
     result = replace(result, command=done.command, command_verdict=verdict, restarts=done.restarts)
-    result.has_idle_controller = not _has_written(done)
+    result.has_idle_controller = not (done.log.applied or done.log.has_accepted)
     return replace(
         result, verdicts_at_stop=tuple(done.verdicts_at_stop), is_in_doubt=bool(doubt or done.clock_problems)
     )
@@ -141,15 +140,6 @@ def _is_in_crash_loop(done: FinishedCommand) -> bool:
     """It has recovered if it has since run for longer than those errors took together."""
     times = [exit.at for exit in done.exits[-LOOP_CRASHES:] if exit.is_error and exit.had_manager]
     return len(times) == LOOP_CRASHES and done.ended_at - times[-1] <= times[-1] - times[0]
-
-
-def _has_written(done: FinishedCommand) -> bool:
-    """Return whether a write was accepted. Unlike `done.log`, the trace also has those to containers and images."""
-    simulation = done.server.simulation
-    requests = {label for label, state in simulation.timeline.states.items() if state.entry.verb == "api"}
-    requests -= {entry.label for entry in simulation.scenario.timeline}
-    answers = (recorded.event for recorded in simulation.trace.of(StepAnswered) if recorded.at > done.started_at)
-    return bool(done.log.applied) or any(answer.entry in requests and not answer.error for answer in answers)
 
 
 def _crashes_without_fault(done: FinishedCommand) -> int:

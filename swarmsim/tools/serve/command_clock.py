@@ -78,6 +78,7 @@ class CommandClock:
         self.ignored_pids: set[int] = set()  # threads and children of `root_pid` that are not part of the command
         self.known_pids: set[int] = set()  # all of the command's processes, including orphans
         self.controller_pids: set[int] = set()  # those of a controller that runs beside a test
+        self.has_controller = False  # also while that controller is between two starts
         self.latency: Micros = 0
         self.open_requests = 0
         self.waited: Micros = 0  # the waiting time that counts toward `limit`
@@ -345,6 +346,11 @@ class CommandClock:
         self.controller_pids = set(processes.read_tree(self.controller_pids))
         return tree
 
+    def is_client_of_test(self, transport: asyncio.BaseTransport) -> bool:
+        """Return whether the connection is known to be from a process that is not the controller's."""
+        pid = _peer_pid(transport) if processes.AVAILABLE else 0
+        return pid > 0 and pid not in processes.read_tree(self.controller_pids)
+
     def _externally_waiting(self, blocked: dict[int, ProcessSnapshot]) -> list[ProcessSnapshot]:
         """Return the processes that wait neither for the clock nor for another process of the command."""
         alive = {pid: process for pid, process in blocked.items() if not process.has_ended}
@@ -434,7 +440,7 @@ class CommandClock:
             await asyncio.sleep(0)
 
 
-def _peer_pid(writer: asyncio.StreamWriter) -> int:
+def _peer_pid(writer: asyncio.StreamWriter | asyncio.BaseTransport) -> int:
     """Return the ID of the process at the other end of the connection, or 0 if it is not available."""
     if sys.platform != "linux":
         return 0

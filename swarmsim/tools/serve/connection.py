@@ -25,6 +25,7 @@ class Connection:
     removed_a_service: bool = False
     #: Responses to repeat for the next task list requests, by the text of the request's filters.
     task_lists: dict[str, list[Response]] = field(default_factory=dict)
+    is_of_test: bool | None = None  # a test has opened it, and not its controller; None while there is none
     pinged: bool = False
     transport: Any = None
     hijacked: bool = False  # the connection now carries a raw stream instead of HTTP

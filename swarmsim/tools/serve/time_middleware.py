@@ -47,7 +47,10 @@ class TimeMiddleware:
             scope["query_string"] = urlencode(query).encode()
         if clock is None:
             return await self.app(scope, receive, send)
-        waits = self._waits_of(scope["state"]["connection"])
+        connection = scope["state"]["connection"]
+        if connection.is_of_test is None and clock.has_controller:
+            connection.is_of_test = clock.is_client_of_test(connection.transport)
+        waits = self._waits_of(connection)
         reads_service = scope["method"] == "GET" and re.fullmatch("/services/[^/]+", path)
         wait = waits.get(path) if reads_service else None
         if reads_service:
@@ -70,7 +73,8 @@ class TimeMiddleware:
                     send = _rewriting_monitor(wait, send)
                 elif delay and not is_part_of_poll:
                     await self.pacer.sleep(delay)
-            self.before_request()
+            if not connection.is_of_test:
+                self.before_request()
             # A request for up-to-date tasks shows that the CLI is waiting for the service that it read last.
             if from_cli and path == "/tasks" and "_up-to-date" in query.get("filters", "") and waits:
                 daemon = Daemon(self.server.simulation.cluster, scope["state"]["host"])

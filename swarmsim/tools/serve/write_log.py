@@ -69,6 +69,7 @@ class WriteLog:
         self.simulation, self.fault = simulation, fault
         self.writes: list[SentWrite] = []
         self.hit: SentWrite | None = None  # the write that `fault` was applied to
+        self.has_accepted = False  # also true for a write to a container or an image, which `writes` leaves out
         self.kill_command: Callable[[], None] = lambda: None
         self._matches = 0
 

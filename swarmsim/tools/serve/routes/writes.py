@@ -55,7 +55,7 @@ async def handle_write(route: str, call: DaemonRequest) -> Response:
     if kind is writes.PruneNetworksWrite and (filters := Filters(query, None))["until"]:
         query = {**query, "before": str(created_before(call, filters))}
     warnings = await adjust_for_version(call, kind, body)
-    if (log := call.server.write_log) is None:
+    if (log := call.server.write_log) is None or call.connection.is_of_test:
         step, result = await _perform_write(call, route, call.id, query, body)
     else:
         step, result = await _perform_logged_write(log, call, route, query, body)
@@ -126,6 +126,8 @@ async def _perform_write(
     result, state.answer = state.answer, None  # an error's traceback would keep this request's body alive
     if isinstance(result, ApiError):
         raise result
+    if server.write_log is not None and not call.connection.is_of_test:
+        server.write_log.has_accepted = True
     return step, result
 
 
