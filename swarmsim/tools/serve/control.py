@@ -156,7 +156,7 @@ class Control:
     async def settle(self) -> Result:
         """Let time pass until every check is decided, and return the result."""
         step, waited = 5_000_000, 0
-        while (result := await self.result()).as_if_tested().state == "UNKNOWN" and waited < SETTLE_TIMEOUT:
+        while _is_undecided(result := await self.result()) and waited < SETTLE_TIMEOUT:
             await (self.server.step_with_programs or self.pacer.step)(step, lambda: bool(self.simulation.stopped))
             step, waited = step * 2, waited + step
         return result
@@ -170,6 +170,12 @@ class Control:
         result = await self.result()
         text = "\n".join(report_lines(result, "save it for replay: swarmsim inject save FILE"))
         return {"text": text, "exit_code": result.exit_code}
+
+
+def _is_undecided(result: Result) -> bool:
+    """An expectation about the end that is not met may yet be, for as long as the swarm is converging."""
+    is_converging = any(verdict.always and verdict.state == "UNKNOWN" for verdict in result.standard_verdicts)
+    return is_converging or result.as_if_tested().state == "UNKNOWN"
 
 
 def report_lines(result: Result, *again: str) -> list[str]:
