@@ -24,7 +24,7 @@ from .records import FinishedCommand
 from .swarm_state import Fact, State, differences
 
 HANG_VIOLATION = "command-hangs"
-#: If faults delay a deployment, a command may report failure after waiting this long.
+#: If faults delay a deployment, or a service lacks replicas, a command may report failure after waiting this long.
 MIN_WAIT_BEFORE_GIVING_UP: Micros = 60_000_000
 
 
@@ -127,14 +127,21 @@ class Judge:
             is_cut_short = not goal.state or goal.has_more_writes(done) or done.deployments.is_paused
         waited = done.ended_at - done.written_at
         may_give_up = done.was_delayed and waited >= MIN_WAIT_BEFORE_GIVING_UP
+        may_give_up = may_give_up or done.deployments.has_replaced_a_failure or self._has_waited_for_replicas()
         is_true = is_cut_short or may_give_up or done.is_swarm_dissolved or self.problems()
         if not is_true and done.log.applied:
-            text = "exited with code {code} after waiting {waited}, but all its changes took effect"
+            text = "exited with code {code}, {waited} after its last write, but all its changes took effect"
             names = ", ".join(done.deployments.current)
             return [violation("false-failure", text, service=names, code=code, waited=format_length(waited))]
         why = "" if self.as_test else ", although nothing went wrong in the swarm"
         failure = violation("command-failed", "exited with code {code}{why}", code=code, why=why)
         return [failure] if self.as_test or not is_true else []
+
+    def _has_waited_for_replicas(self) -> bool:
+        done, downtimes = self.done, History(self.done.server.simulation.trace).downtime.values()
+        outages = (outage for downtime in downtimes for outage in downtime.outages)
+        lengths = (min(outage.until, done.ended_at) - max(outage.since, done.started_at) for outage in outages)
+        return any(length >= MIN_WAIT_BEFORE_GIVING_UP for length in lengths)
 
     def problems(self) -> list[Problem]:
         """Return everything that is wrong with the settled state."""

@@ -38,7 +38,7 @@ class Deployment:
     """The latest version of a service that the command requested."""
 
     event: ServiceChanged
-    previous_template: str  # the task template of the version that this one replaces
+    previous: ServiceChanged | None  # the version that this one replaces
     has_run: bool = False  # the managers have seen all replicas of this version running at the same time
     looked_done: bool = False  # `has_run` was true, or the managers have reported the update as complete
     rolled_back: bool = False
@@ -48,7 +48,18 @@ class Deployment:
     is_abandoned: bool = False  # it was scaled to 0 before it had run
 
     def __str__(self) -> str:
-        return f"{self.event.service} ({self.event.image.partition('@')[0]})"
+        return f"{self.event.service} ({_tag(self.event)})"
+
+    def is_undone_by(self, event: ServiceChanged) -> bool:
+        """A client that sends the earlier tag again does not restore the same spec, as its digest may be missing."""
+        previous = self.previous
+        return previous is not None and (
+            event.template == previous.template or _tag(event) == _tag(previous) != _tag(self.event)
+        )
+
+
+def _tag(event: ServiceChanged) -> str:
+    return event.image.partition("@")[0]
 
 
 class DeploymentTracker:
@@ -56,6 +67,7 @@ class DeploymentTracker:
         self.log, self.cluster = log, log.simulation.cluster
         self.current: dict[str, Deployment] = {}  # by the service's name
         self.latest = {recorded.event.service: recorded.event for recorded in log.simulation.trace.of(ServiceChanged)}
+        self.has_replaced_a_failure = False  # the command gave up a version whose tasks failed, for a third one
         self._templates: dict[str, str] = {}  # the template of each task, by task ID
         self._store_version: object = None
         log.simulation.trace.listeners.append(self._on_event)
@@ -87,20 +99,21 @@ class DeploymentTracker:
             if deployment:
                 deployment.is_removed = True
         elif before is None or before.id != event.id:
-            self.current[name] = Deployment(event, "")
+            self.current[name] = Deployment(event, None)
         elif before.template != event.template:
             is_rolling_back = event.update in _ROLLBACK_STATES
             # If the command itself goes back from a version that worked, that is a new deployment and not a failure.
-            if deployment and (is_rolling_back or event.template == deployment.previous_template):
+            if deployment and (is_rolling_back or deployment.is_undone_by(event)):
                 is_automatic = is_rolling_back and actions[-1] != "rollback"
                 if is_automatic or deployment.crashed_at or not deployment.has_run:
                     deployment.rolled_back = True
                     return
-            self.current[name] = Deployment(event, before.template)
+            self.has_replaced_a_failure |= bool(deployment and (deployment.has_failed_task or deployment.crashed_at))
+            self.current[name] = Deployment(event, before)
         elif (before.replicas, before.iteration) != (event.replicas, event.iteration):
             if deployment:
                 deployment.is_abandoned = event.mode == "replicated" and not (event.replicas or deployment.has_run)
-            deployment = self.current.setdefault(name, Deployment(event, ""))
+            deployment = self.current.setdefault(name, Deployment(event, None))
             deployment.event, deployment.has_run, deployment.looked_done = event, False, False
 
     def observe(self) -> None:

@@ -43,6 +43,27 @@ def test_expect_counts_after_a_failure_with_the_users_own_fault(cleanup: str, st
     assert (done.verdict.state, done.result.state, done.excused) == ("PASS", state, ())
 
 
+@pytest.mark.parametrize(
+    ("image", "code", "found"), [("shop:1", 1, []), ("shop:3", 1, []), ("shop:1", 0, ["false-success"])]
+)
+def test_a_script_may_leave_a_failed_version_for_any_other(image: str, code: int, found: list[str]) -> None:
+    script = f"{DEPLOY} web; docker service update --no-resolve-image --image {image} web; exit {code}"
+
+    assert kinds(sh(script, keys(cluster=MISSING))) == found
+
+
+@pytest.mark.parametrize(("wait", "found"), [(5, ["false-failure"]), (90, [])])
+def test_a_script_may_give_up_on_replicas_that_find_no_node(wait: int, found: list[str]) -> None:
+    scenario = keys(cluster={"managers": 1, "workers": 1}, expect=[{"service": "web", "running": 2}])
+    scenario["services"]["web"]["deploy"] = {"replicas": 2, "placement": {"max_replicas_per_node": 1}}
+    set_to = "docker node update w1 --availability"
+
+    done = sh(f"{set_to} drain; sleep {wait}; {set_to} active; exit 1", scenario)
+
+    assert kinds(done) == found
+    assert done.result.verdicts[0].passed
+
+
 @pytest.mark.parametrize("tool", ["explore --seeds 1", "test --crash-points"])
 def test_the_undisturbed_run_has_no_excuse(cli: Any, tool: str) -> None:
     script = write(keys(cluster=MISSING), f"{DEPLOY} web || exit 1")
