@@ -566,12 +566,18 @@ class RaftSpec(Spec):
     check_quorum: bool = True
     behind: Mapping[str, int] = field(default_factory=dict)  # the number of entries missing from a member's log
     spare: tuple[str, ...] = ()  # servers that are running, but are not members yet
+    logs: Mapping[str, tuple[int, ...]] = field(default_factory=dict)  # the terms of a server's entries at 0s
     elected: bool = True  # if false, the cluster starts without a leader
     datagrams: bool = False  # if true, Raft messages travel separately, and may be lost or reordered
     batch: bool = True  # if false, each message has only one entry
     empty_probes: bool = False  # if true, send no entries until the leader knows where a peer's log matches
     starts_empty: bool = False  # if true, servers start in term 0 with empty logs, instead of with a snapshot
     latest_configuration: bool = False  # if true, a configuration is in force once it is appended, not once applied
+
+
+def given_values(terms: Iterable[int]) -> list[str]:
+    """Return the values of the entries of a log in `RaftSpec.logs`, such as `i3t2` for index 3 and term 2."""
+    return [f"i{index}t{term}" for index, term in enumerate(terms, 1)]
 
 
 YEAR: Micros = 365 * 86_400_000_000

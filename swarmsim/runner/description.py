@@ -194,7 +194,7 @@ def describe(scenario: Scenario) -> ClusterDescription:
         keep_old_snapshots=config.swarm.keep_old_snapshots,
         log_entries_for_slow_followers=config.swarm.log_entries_for_slow_followers,
         autolock=config.swarm.autolock,
-        raft=config.raft.spec(scenario.behind, scenario.spare),
+        raft=config.raft.spec(scenario.behind, scenario.spare, scenario.logs),
     )
     template = HostConfig("", "worker").merged_with(config.defaults)
     newcomer = replace(_host_spec(replace(template, labels={})), availability=Availability.ACTIVE)

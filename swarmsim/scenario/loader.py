@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, cast
 from swarmsim._compat import accepts_old_names
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.present import ServiceNow, describe_now
-from swarmsim.api.specs import Global, GlobalJob, ServiceSpec
+from swarmsim.api.specs import Global, GlobalJob, ServiceSpec, given_values
 from swarmsim.api.values import TEN_YEARS, Micros, format_duration, parse_duration, plain_value
 from swarmsim.errors import Problem, ScenarioError, SwarmsimError
 from swarmsim.world.sim.links import LinkOverride
@@ -49,7 +49,7 @@ from .options.overrides import Origin
 from .options.settings import Setting, changed_paths, lines_except, mentioning_settings, merged, with_settings
 from .sections import creations, cross_checks, entries, top_keys
 from .sections.expectations import parse_expectations, upgraded_expectations
-from .sections.hosts import link_overrides, missing_entries, resolve_hosts, spare_managers
+from .sections.hosts import given_logs, link_overrides, missing_entries, resolve_hosts, spare_managers
 from .sections.live_entries import LiveEntryReader
 from .sections.manager_conditions import check_manager_conditions
 from .sections.run_size import check_size, heartbeat_warnings
@@ -80,6 +80,7 @@ class Scenario:
     link_overrides: tuple[LinkOverride, ...]  # from `cluster.network.links`
     behind: dict[str, int]  # manager -> the number of entries that its log lacks at 0s
     spare: tuple[str, ...]  # managers that are not Raft members at 0s
+    logs: dict[str, tuple[int, ...]]  # server -> the terms of the entries in its log at 0s
     stack: Any  # the compose.Stack that is deployed at 0s, with its networks, secrets and configs
     services: dict[str, ServiceSpec]  # by full name, in file order
     deploys: dict[str, Any]  # the compose.Stack of each `deploy` entry, by the entry's label
@@ -188,6 +189,7 @@ class Scenario:
             self.link_overrides = link_overrides(self.cluster, self.known, problems)
             self.behind = missing_entries(self.cluster, self.known, problems)
             self.spare = spare_managers(self.cluster, self.known, problems)
+            self.logs = given_logs(self.cluster, self.spare, self.known, problems)
         if "now" in data and self.cluster and self.stack:
             from .sections.now import parse_now
 
@@ -256,11 +258,13 @@ class Scenario:
         targets = [(d.action.selector_fields.get(d.verb), str(getattr(d.action, d.verb, ""))) for d in drafts]
         mounts = [mount for stack in stacks for spec in stack.services for mount in spec.task.container.mounts]
         components = [kind.__name__ for kind in self.components]
+        logs = (self.cluster and self.cluster.raft.logs) or {}
+        given = [value for terms in logs.values() for value in given_values(terms)]
         known = KnownNames(
             texts={
                 "os": [host.platform.os for host in self.hosts],
                 "arch": [host.platform.architecture for host in self.hosts],
-                "values": [d.action.text for d in drafts if d.verb == "propose"],
+                "values": [*given, *(d.action.text for d in drafts if d.verb == "propose")],
                 "component": components,
                 "declined_by": components,
             },

@@ -591,6 +591,7 @@ class RaftRestarted(NamedTuple):
     last_term: int = 0  # the term of the entry at `last_index`, or 0 if it was not recorded
     first_index: int = 0  # a snapshot replaces the entries before this one
     values: tuple[tuple[int, str], ...] = ()  # the index and the text of each entry that a `propose` step added
+    given_terms: tuple[int, ...] = ()  # at 0 s, the term of each entry of the log that `raft.logs` gives
 
 
 class LogRepaired(NamedTuple):
@@ -1322,7 +1323,7 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     VoteRefused: ("rule",),
     EntriesAppended: ("values",),
     EntriesApplied: ("values",),
-    RaftRestarted: ("first_index", "values"),
+    RaftRestarted: ("first_index", "values", "given_terms"),
     SteppedDown: ("peer", "peer_term"),
     ManagerStopped: ("disk_problem",),
     FaultStarted: (

@@ -163,7 +163,9 @@ class LogHistories:
         log.applied_early.clear()
         self._record_loss(recorded, log, e.last_index)
         log.truncate(recorded.at, e.last_index)
-        if not recorded.at:
+        if e.given_terms:
+            log.add(0, 1, e.given_terms)
+        elif not recorded.at:
             self._highest_applied = max(self._highest_applied, e.commit)
             self._load_initial_log(e, log)
         elif e.last_index > log.last or (e.last_term and e.last_index > log.base):

@@ -338,6 +338,8 @@ class ClusterConfig(ScenarioModel):
         for tick, time in (("election_tick", "election"), ("heartbeat_tick", "heartbeat")):
             if tick in self.swarm.model_fields_set and getattr(self.raft, time) is not None:
                 raise ValueError(f"`swarm.{tick}` and `raft.{time}` set the same value; keep only one")
+        if self.raft.logs is not None and not self.only:
+            raise ValueError("`logs` requires a Raft-only cluster; write only: raft")
         if not (self.raft.elected or self.only):
             raise ValueError("`elected: false` requires a Raft-only cluster; write only: raft")
         for key, value in (("start", "empty"), ("membership", "appended")):

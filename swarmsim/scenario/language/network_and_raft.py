@@ -1,7 +1,7 @@
 """Defines the models for `cluster.network` and `cluster.raft` in a scenario (docs/scenarios.md#cluster).
 
 `network:` sets latency and packet loss, for all links or for some. `raft:` is for experiments with Raft itself. It
-selects the Raft variant, the timers, the disk latency, and the logs that lag at 0s. Its defaults are SwarmKit's.
+selects the Raft variant, the timers, the disk latency, and the logs at 0s. Its defaults are SwarmKit's.
 """
 
 # No `from __future__ import annotations`: pydantic would compile each annotation, which slows the start.
@@ -18,6 +18,7 @@ from swarmsim.world.sim.links import Latency, LinkOverride, Normal
 from ..faults.base import Direction, Times
 from ..faults.loss import Percentage
 from . import selectors
+from .given_logs import MAX_ENTRIES, MAX_TERM, parse_logs
 from .schema import DURATION_SCHEMA, ScenarioModel
 from .selectors import KnownNames
 
@@ -152,6 +153,8 @@ _TICK = {"type": "string", "description": "DURATION, or `clock`", "examples": ["
 _DURATION = {**DURATION_SCHEMA, "examples": ["75ms"]}
 _BEHIND = {"type": "object", "description": "manager: entries"}
 BehindField = Annotated[dict[str, int], BeforeValidator(_parse_behind), WithJsonSchema(_BEHIND)]
+_LOGS = {"type": "object", "description": "server: [terms]"}
+LogsField = Annotated[dict[str, tuple[int, ...]], BeforeValidator(parse_logs), WithJsonSchema(_LOGS)]
 
 
 #: The keys of `cluster` that `raft: textbook` stands for.
@@ -246,6 +249,12 @@ class RaftSettings(ScenarioModel):
         default_factory=dict,
         description=f"The entries, up to {MAX_BEHIND}, that a manager's log lacks at `0s`: `{{m2: 5}}`.",
     )
+    logs: LogsField | None = Field(
+        default=None,
+        description="With `only: raft`, the terms of the entries in each server's log at `0s`: `{m1: [1, 1, 4], m2: "
+        f"[1]}}`. A log has up to {MAX_ENTRIES} entries, with terms up to {MAX_TERM}. This implies `elected: false` "
+        "and `start: empty`; see docs/raft.md#start-from-given-logs.",
+    )
     spare: StaticNodes = Field(
         default=None, description="With `only: raft`, the servers that run but are not members at `0s`."
     )
@@ -264,8 +273,18 @@ class RaftSettings(ScenarioModel):
         "is `appended` to its log, as in the paper.",
     )
 
+    @model_validator(mode="before")
+    @classmethod
+    def _add_what_logs_imply(cls, keys: Any) -> Any:
+        if isinstance(keys, Mapping) and keys.get("logs") is not None:
+            return {"elected": False, "start": "empty", **keys}
+        return keys
+
     @model_validator(mode="after")
     def _check_consistency(self) -> Self:
+        if self.logs is not None and (self.elected or self.start != "empty" or self.behind):
+            key = "behind" if self.behind else "elected" if self.elected else "start"
+            raise ValueError(f"with `logs`, the servers start without a leader or a snapshot; remove `{key}`")
         if self.tick == NO_TICKS and (self.election is None or self.heartbeat is None):
             raise ValueError(
                 "`tick: clock` requires explicit timeouts; write election: 150ms..300ms and heartbeat: 50ms"
@@ -296,7 +315,7 @@ class RaftSettings(ScenarioModel):
     def ticks(self, times: tuple[Micros, Micros] | None) -> tuple[int, int] | None:
         return None if times is None else (times[0] // self.unit, times[1] // self.unit)
 
-    def spec(self, behind: Mapping[str, int], spare: tuple[str, ...] = ()) -> RaftSpec:
+    def spec(self, behind: Mapping[str, int], spare: tuple[str, ...], logs: Mapping[str, tuple[int, ...]]) -> RaftSpec:
         assert self.rules != "textbook", "`expand_textbook` was not applied"
         election = self.ticks(self.election)
         return RaftSpec(
@@ -312,6 +331,7 @@ class RaftSettings(ScenarioModel):
             empty_probes=self.empty_probes,
             behind=behind,
             spare=spare,
+            logs=logs,
             elected=self.elected,
             starts_empty=self.start == "empty",
             latest_configuration=self.membership == "appended",

@@ -1,4 +1,4 @@
-"""Resolves the node names in the `cluster` section: in `nodes`, `network.links`, `raft.behind` and `raft.spare`."""
+"""Resolves the node names in the `cluster` section: in `nodes`, `network.links` and `raft`."""
 
 from __future__ import annotations
 
@@ -52,6 +52,22 @@ def _lagging_managers(selector: str, count: int, known: KnownNames) -> tuple[str
     if count and leader in names:
         raise ValueError(f"`behind`: `{leader}` is the leader at 0s and has the whole log; choose another manager")
     return names
+
+
+def given_logs(
+    cluster: ClusterConfig, spare: tuple[str, ...], known: KnownNames, problems: ProblemCollector
+) -> dict[str, tuple[int, ...]]:
+    """Resolve `raft.logs` into the terms of each named server's log at 0s."""
+    logs: dict[str, tuple[int, ...]] = {}
+    for selector, terms in (cluster.raft.logs or {}).items():
+        path = ("cluster", "raft", "logs", selector)
+        for name in problems.check(path, known.name_or_range, selector) or ():
+            if name in spare:
+                problems.add(path, f"`logs`: `{name}` is a spare server and has no log; remove it here or from `spare`")
+            elif name in logs:
+                problems.add(path, f"`logs`: `{name}` has two logs; keep only one")
+            logs[name] = terms
+    return logs
 
 
 def spare_managers(cluster: ClusterConfig, known: KnownNames, problems: ProblemCollector) -> tuple[str, ...]:

@@ -283,7 +283,9 @@ class RaftSafety:
         is_first_start = e.node not in self._members
         member = self._member(e.node)
         member.leader_term = member.applied = None
-        if is_first_start and recorded.at == 0:
+        if e.given_terms:
+            self._on_entries_appended(recorded._replace(event=events.EntriesAppended(e.node, e.term, 1, e.given_terms)))
+        elif is_first_start and recorded.at == 0:
             member.log = DurableLog(self._preformed_entry(e.last_index, e.last_term))
             member.applied = member.max_applied = e.commit
             self._preformed_applied = max(e.commit, self._preformed_applied)

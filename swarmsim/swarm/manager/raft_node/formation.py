@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any, Protocol
 
-from swarmsim.api.specs import ClusterSpec
+from swarmsim.api.specs import ClusterSpec, given_values
 from swarmsim.swarm.raft.ablation import Difference
 from swarmsim.swarm.raft.messages import ConfState, Entry, HardState, Snapshot
 from swarmsim.swarm.raft.raft import RawNode
@@ -73,10 +73,14 @@ def form_group(
     if not spec.raft.starts_empty:
         store.apply(actions, 1)
     snapshot = initial_snapshot(list(hosts), store, spec)
-    state = HardState(snapshot.term, voted_for=0, commit_index=snapshot.index)
+    term = max((terms[-1] for terms in spec.raft.logs.values() if terms), default=snapshot.term)
+    state = HardState(term, voted_for=0, commit_index=snapshot.index)
     disks = {name: _DiskImage(ids[name], keys[name], snapshot, state) for name in hosts}
-    recovered = Recovered(0, snapshot, (), state)
-    group = {name: recover(recovered, ids[name], hosts[name].stream("raft"), spec, differences) for name in hosts}
+    group = {}
+    for name, host in hosts.items():
+        entries = _given_entries(spec.raft.logs.get(name, ()))
+        disks[name].save(entries, None)
+        group[name] = recover(Recovered(0, snapshot, entries, state), ids[name], host.stream("raft"), spec, differences)
     leader = group[next(iter(hosts))]
     if spec.raft.elected:
         leader.campaign()
@@ -89,6 +93,10 @@ def form_group(
         host.disk.preload("raft", disks[name].content)
     store.index = leader.commit_index
     return group
+
+
+def _given_entries(terms: Sequence[int]) -> list[Entry]:
+    return [Entry(terms[i], i + 1, data=value, size=64) for i, value in enumerate(given_values(terms))]
 
 
 def _make_followers_lag(
