@@ -560,6 +560,7 @@ class EntriesAppended(NamedTuple):
     first: int
     terms: tuple[int, ...]
     values: tuple[tuple[int, str], ...] = ()  # the index and the text of each entry that a `propose` step added
+    kinds: tuple[tuple[int, str], ...] = ()  # the index of each entry without a command, with `empty` or `members`
 
 
 class EntriesApplied(NamedTuple):
@@ -580,6 +581,13 @@ class SnapshotInstalled(NamedTuple):
     term: int
 
 
+class LogCompacted(NamedTuple):
+    """The node discarded its entries up to `index`, which its own snapshot replaces (Raft section 7)."""
+
+    node: str
+    index: int  # type: ignore[assignment]
+
+
 class RaftRestarted(NamedTuple):
     """A Raft member restarted with the state that it had on disk."""
 
@@ -592,6 +600,7 @@ class RaftRestarted(NamedTuple):
     first_index: int = 0  # a snapshot replaces the entries before this one
     values: tuple[tuple[int, str], ...] = ()  # the index and the text of each entry that a `propose` step added
     given_terms: tuple[int, ...] = ()  # at 0 s, the term of each entry of the log that `raft.logs` gives
+    kinds: tuple[tuple[int, str], ...] = ()  # the index of each entry without a command, with `empty` or `members`
 
 
 class LogRepaired(NamedTuple):
@@ -1305,8 +1314,8 @@ GOSSIP_EVENTS: frozenset[type] = frozenset(
     | {GossipStarted, PeersListed, SuspicionListed, AddressesLearned, AddressesDropped, RouteExpected, RouteAssumed}
     | {IngressAwaited, IngressJoined}
 )
-#: The events that a run records only if it needs them. The digest leaves them out.
-UNHASHED_EVENTS = GOSSIP_EVENTS | {ManagersListed}
+#: The events that the digest leaves out: those that a run records only if it needs them, and those that others imply.
+UNHASHED_EVENTS = GOSSIP_EVENTS | {ManagersListed, LogCompacted}
 
 #: Fields that the digest leaves out, so that adding them changed no digest. The scenario and the other fields
 #: determine them, except for `has_gossip` and `labels`, on which the digest must not depend.
@@ -1321,9 +1330,9 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     ClientSaid: ("action",),
     BecameCandidate: ("asked_by", "check_quorum", "dropped_requests"),
     VoteRefused: ("rule",),
-    EntriesAppended: ("values",),
+    EntriesAppended: ("values", "kinds"),
     EntriesApplied: ("values",),
-    RaftRestarted: ("first_index", "values", "given_terms"),
+    RaftRestarted: ("first_index", "values", "given_terms", "kinds"),
     SteppedDown: ("peer", "peer_term"),
     ManagerStopped: ("disk_problem",),
     FaultStarted: (

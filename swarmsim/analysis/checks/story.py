@@ -64,9 +64,11 @@ def find_story(history: History, rows: Sequence[VerdictRow], end: Micros) -> Sto
     services += [name for name in by_service if name not in services and not history.downtime[name].recovered]
     if SERVICES in asked:
         services = services or list(by_service)
-    panels = (panels | {SERVICES} if services else panels - {SERVICES}) or {MANAGERS}
+    panels = panels | {SERVICES} if services else panels - {SERVICES}
+    if panels <= {LOGS}:
+        panels.add(MANAGERS)
 
-    times = [at for panel in panels for at in changes[panel]]
+    times = [at for panel in panels - {LOGS} for at in changes[panel]]  # the logs are not on the time axis
     times += _other_changes(history, rows, NODES in panels)
     last = max((at for at in times if at < end), default=0)
     has_break = 0 < last < 2 / 3 * end and end not in times

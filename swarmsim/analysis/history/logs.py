@@ -138,7 +138,7 @@ class LogHistories:
         self.overwritten: list[LogOverwrite] = []
         self.committed: list[CommittedEntry] = []  # excluding membership changes
         self.lowest_index: int | None = None  # the lowest index written during the run
-        self._committed: dict[int, int] = {}  # index -> the term of the first entry applied there
+        self.committed_terms: dict[int, int] = {}  # index -> the term of the first entry applied there
         self._highest_applied = 0  # the highest index that any server has applied
         self._membership_indexes = {r.event.index for r in trace.of(events.MembershipChanged)}
         initial = (r.event for r in trace.of(events.RaftRestarted) if not r.at)
@@ -153,6 +153,8 @@ class LogHistories:
         for recorded in trace.of(*handlers):
             if recorded.at <= end:
                 handlers[type(recorded.event)](recorded, self.logs.setdefault(recorded.event.node, LogHistory()))
+        #: Each log as it is at `end`.
+        self.final = {name: LogHistory(log.base, list(log.entries), log.snapshot) for name, log in self.logs.items()}
         for log in self.logs.values():
             # Removing the remaining entries records their spans.
             log.truncate(end, -1)
@@ -182,7 +184,7 @@ class LogHistories:
             applied_at = 0 if index <= e.commit else None
             log.entries.append(DurableEntry(next_term if is_term_known else 0, 0, applied_at))
         if e.last_term and e.commit >= e.last_index:
-            self._committed.setdefault(e.last_index, e.last_term)
+            self.committed_terms.setdefault(e.last_index, e.last_term)
 
     def _on_entries_appended(self, recorded: Recorded, log: LogHistory) -> None:
         e: events.EntriesAppended = recorded.event
@@ -209,7 +211,7 @@ class LogHistories:
                 log.applied_early[index] = term
             elif entry.applied is None:
                 entry.applied = recorded.at
-            if self._committed.setdefault(index, term) != term:
+            if self.committed_terms.setdefault(index, term) != term:
                 clashes.append(index)
             if index > self._highest_applied:
                 self._highest_applied = index
@@ -242,6 +244,6 @@ class LogHistories:
             return last + 1
         for index in range(max(last, log.base) + 1, log.last + 1):
             term = log.entries[index - log.base - 1].term
-            if term and self._committed.get(index) == term and new.get(index) != term:
+            if term and self.committed_terms.get(index) == term and new.get(index) != term:
                 return index
         return None

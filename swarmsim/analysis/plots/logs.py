@@ -1,498 +1,307 @@
-"""Draws a row for each server of the Raft group, with the entries of its log stacked by index over time.
+"""Draws the servers' Raft logs at a few moments as rows of boxes, like Figures 6 to 8 of the Raft paper.
 
-An index has the same height in every row, so that logs are easy to compare. An entry's bar lasts from when the entry is
-durable until it is overwritten or lost. Its color and label give its term. The bar is pale and hatched until the server
-knows that the entry is committed, and solid once the server has applied it. A cross marks a server that applies a
-different entry than another server did at that index. A triangle marks the loss of an entry that some server has
-applied.
-
-The entries that the servers start with at 0 s are drawn only where the run writes to the same indexes. Consecutive
-entries with the same term and lifetime get one bar. A row is divided into levels. Each level shows one index, or a
-range of indexes if they are treated the same or there is not enough room.
+An index has the same column in every row and at every moment. The moments form the grid that gives the largest boxes.
+The axes count in inches from their top left corner, and all other lengths are in *rows*: multiples of a row's height.
 """
 
 from __future__ import annotations
 
-from bisect import bisect_left, bisect_right
-from collections.abc import Collection, Iterable, Iterator, Sequence
-from typing import NamedTuple
+from collections.abc import Sequence
+from itertools import accumulate
+from math import ceil
+from typing import Any, NamedTuple
 
 from matplotlib.axes import Axes
-from matplotlib.collections import PolyCollection
-from matplotlib.colors import to_hex, to_rgb
+from matplotlib.patches import Rectangle
 
 from swarmsim.api.values import Micros
+from swarmsim.errors import SwarmsimError
+from swarmsim.text import count_of
 from ..history import History, TraceSource, read
-from ..history.logs import CLASH, LOST, EntrySpan, LogAnomaly, LogHistories
+from ..history.log_states import LogEntry
 from . import style
-from .entries import entry_windows, shade_faults
-from .lanes import OFF_KEY
+from .log_columns import LogRow, fold, log_rows
+from .moments import LogMoment, find_moments, read_moments, telling_moments
 from .names import short_names
-from .steps import RESOLUTION, thin_out
-from .style import BLUE, GREEN, INK, OFF, ORANGE, PALE, PURPLE, SKY, SMALL, VERMILLION, YELLOW, LegendKey, Props
-from .time_axis import draw_time_axis, plot_end
+from .style import BLUE, INK, PALE, SOFT, VERMILLION, Picture, Props, text_width
+from .time_axis import Time, plot_end
 
-#: In inches: `LEVEL_HEIGHT` is the usual height of one level, and `MAX_HEIGHT` the limit for all rows together.
-LEVEL_HEIGHT, MAX_HEIGHT = 0.15, 4.2
-#: In inches: a level needs `MIN_LEVEL_HEIGHT` to be visible, and `TEXT_HEIGHT` to hold a label.
-MIN_LEVEL_HEIGHT, TEXT_HEIGHT = 0.03, 0.105
-#: The fraction of a row that stays free above and below its log.
-PADDING = 0.06
-SCALE_SIZE = 6.5  # points
-#: The colors of terms 2, 3, 4 and so on, starting with those that do not stand for a role in the panel above.
-TERM_COLORS = (GREEN, PURPLE, YELLOW, SKY, BLUE, ORANGE)
-#: The fraction of white that is mixed into a term's color. Even applied entries get some, to keep labels readable.
-APPLIED_TINT, UNAPPLIED_TINT = 0.3, 0.8
-HATCH_SHADE = 0.75  # the factor that darkens a term's color for hatches
-UNAPPLIED_HATCH, SNAPSHOT_HATCH = "\\\\\\\\\\", "||||"
-MARKERS = {
-    CLASH: LegendKey("contradicts a committed entry", VERMILLION, marker="X"),
-    LOST: LegendKey("loses a committed entry", YELLOW, marker="<"),
-}
-KEYS = {
-    "unknown": LegendKey("term unknown", PALE),
-    "not yet": LegendKey("not applied", PALE, hatch=UNAPPLIED_HATCH),
-    "applied": LegendKey("applied", "#8C8C8C"),
-    "snapshot": LegendKey("snapshot", "white", hatch=SNAPSHOT_HATCH),
-}
-MAX_VALUES = 4  # in one label
-TITLE = "Logs: index and term"
-Box = list[tuple[float, float]]
-TimeSpan = tuple[Micros, Micros]
+#: In inches: a slide, its margin, and the height of its title.
+SLIDE_WIDTH, SLIDE_HEIGHT, SLIDE_MARGIN, SLIDE_TITLE = 40 / 3, 7.5, 0.35, 0.65
+#: In inches: the panel of the usual figure.
+PANEL_WIDTH, MAX_PANEL_HEIGHT = style.WIDTH - 0.3, 5.0
+#: In rows: the size of a box, the line of indexes, and the gap between two moments.
+BOX_WIDTH, MAX_BOX_WIDTH, BOX_HEIGHT, INDEX_HEIGHT, GAP = 0.72, 3.0, 0.84, 0.5, 0.5
+#: Font sizes, in points for a row of one inch.
+TERM_SIZE, NAME_SIZE, INDEX_SIZE, NOTE_SIZE = 34.0, 30.0, 23.0, 20.0
+#: The terms that occur get these colors in turn.
+TERM_COLORS = ("#A8DDB5", "#FFE680", "#9CC9F0", "#F7B0A0", "#C9B3E6", "#D9C39C", "#8FE3E0", "#FBD0E8", "#C3D160")
+MIN_VALUE_LENGTH = 8  # in characters, of a value that is cut short
+#: The signs for a fold, and for each kind of entry where its name does not fit.
+FOLD, KINDS = "•••", {"empty": "∅", "members": "±"}
+SIGNS = {FOLD: "several entries", "∅": "empty entry", "±": "changes the members", "S": "snapshot"}
+COMMITTED: Props = {"edgecolor": INK, "linewidth": 1.0}
+UNCOMMITTED: Props = {"edgecolor": SOFT, "linewidth": 0.55, "linestyle": (0, (3, 2))}
 
 
-# ---- layout -----------------------------------------------------------------------------------------------
+class Scale(NamedTuple):
+    """The sizes that depend on the distance of the reader."""
+
+    font: float  # of the legend, in points
+    max_row: float  # in inches
+
+    @property
+    def line(self) -> float:
+        """The height of a line of the legend or of a moment's title, in inches."""
+        return self.font / 36
 
 
-def merge_spans(spans: Iterable[EntrySpan], dot: Micros) -> list[EntrySpan]:
-    """Merge spans with consecutive indexes that have the same term, and the same times to within a dot.
-
-    `dot` is the time that one dot of the figure covers.
-    """
-    merged: list[EntrySpan] = []
-    latest: dict[tuple[object, ...], int] = {}  # appearance -> position in `merged`
-    for span in sorted(spans):
-        applied = None if span.applied is None else span.applied // dot
-        key = (span.term, span.snapshot, span.start // dot, span.until // dot, applied)
-        position = latest.get(key)
-        if position is not None and merged[position].last == span.first - 1 and not span.snapshot:
-            merged[position] = merged[position]._replace(last=span.last)
-        else:
-            latest[key] = len(merged)
-            merged.append(span)
-    return merged
-
-
-def level_ends(spans: Sequence[Sequence[EntrySpan]], lowest: int, limit: int) -> list[int]:
-    """Return the last index of each level, lowest first. Consecutive indexes that never differ get one level.
-
-    If that gives more than `limit` levels, the boundaries are thinned out evenly. Boundaries between terms are kept,
-    unless there are too many of them.
-    """
-    ends = {span.last for server in spans for span in server} | {span.first - 1 for server in spans for span in server}
-    all_ends = sorted(end for end in ends if end >= lowest)
-    if len(all_ends) <= limit:
-        return all_ends
-    term_ends = sorted({end for server in spans for end in _term_boundaries(server) if end >= lowest} | {all_ends[-1]})
-    if len(term_ends) > limit // 2:
-        return _sample_evenly(all_ends, limit)
-    return sorted({*term_ends, *_sample_evenly(all_ends, limit - len(term_ends))})
-
-
-def _term_boundaries(spans: Sequence[EntrySpan]) -> Iterator[int]:
-    """Yield the boundaries of each range of entries in one term: the index before the range, and its last index."""
-    ranges: dict[tuple[int, bool], tuple[int, int]] = {}
-    for span in spans:  # in order of their first index
-        key = (span.term, span.snapshot)
-        first, last = ranges.get(key, (span.first, span.first - 1))
-        if span.first > last + 1:
-            yield from (first - 1, last)
-            first = span.first
-        ranges[key] = first, max(last, span.last)
-    for first, last in ranges.values():
-        yield from (first - 1, last)
-
-
-def _sample_evenly(ends: Sequence[int], limit: int) -> list[int]:
-    """Return `limit` evenly spaced items of `ends`, including the last one."""
-    return [ends[(i + 1) * len(ends) // limit - 1] for i in range(limit)]
-
-
-class LogBar(NamedTuple):
-    """A span of log entries, drawn on the levels from `low` to `high`."""
-
-    low: int
-    high: int
-    span: EntrySpan
-
-
-def make_bars(spans: Sequence[EntrySpan], ends: Sequence[int], lowest: int) -> list[LogBar]:
-    """Return the bars for one log. A level with several entries shows its last one, which implies the earlier ones."""
-    result = []
-    low = 0
-    ranges: dict[int, tuple[int, int]] = {}  # term -> first and last index of its current consecutive range
-    for span in spans:  # in order of their first index
-        first, last = ranges.get(span.term, (span.first, span.last))
-        if span.first > last + 1:  # after a gap, a new range starts
-            first = span.first
-        ranges[span.term] = first, max(last, span.last)
-        while low < len(ends) and ends[low] < span.first:
-            low += 1
-        high = bisect_right(ends, span.last, lo=low)
-        if high > low:
-            level_start = ends[low - 1] + 1 if low else lowest
-            result.append(LogBar(low, high - 1, span._replace(first=max(first, level_start))))
-    return result
-
-
-class LogLayout(NamedTuple):
-    """Everything that the panel draws."""
-
-    bars: dict[str, list[LogBar]]
-    marks: list[LogAnomaly]
-    #: The last index of each level.
-    ends: list[int]
-    #: The first index of the lowest level.
-    lowest: int
-    terms: dict[str, set[int]]  # the terms in each server's log, including those that no bar shows
-
-
-def lay_out_logs(history: History, end: Micros) -> LogLayout:
-    reader = history.logs if end == history.end else LogHistories(history.trace, end)
-    dot = max(1, end // RESOLUTION)
-    spans = {name: merge_spans(log.spans, dot) for name, log in reader.logs.items()}
-    lowest = reader.lowest_index
-    if lowest is None:
-        return LogLayout({name: [] for name in spans}, [], [], 1, {})
-    limit = max(4, round(_max_row_height(len(spans)) / MIN_LEVEL_HEIGHT))
-    ends = level_ends(list(spans.values()), lowest, limit)
-    server_bars = {name: make_bars(log_spans, ends, lowest) for name, log_spans in spans.items()}
-    terms = {name: {span.term for span in log_spans if span.last >= lowest} - {0} for name, log_spans in spans.items()}
-    return LogLayout(server_bars, reader.anomalies, ends, lowest, terms)
-
-
-def _max_row_height(servers: int) -> float:
-    return max(0.12, min(1.4, MAX_HEIGHT / max(1, servers)))
-
-
-def logs_height(layout: LogLayout) -> float:
-    """Return the height of the panel in inches."""
-    if not layout.ends:
-        return 0.4
-    row = min(max(0.3, LEVEL_HEIGHT * len(layout.ends) + 0.04), _max_row_height(len(layout.bars)))
-    return max(1, len(layout.bars)) * row
-
-
-# ---- drawing ----------------------------------------------------------------------------------------------
+SLIDE, PANEL = Scale(14.0, 0.95), Scale(7.5, 0.4)
 
 
 @style.styled
 def logs(
     trace: TraceSource,
     axes: Axes | None = None,
-    end: float | None = None,
+    end: Time | None = None,
     labels: bool = True,
     *,
     ax: Axes | None = None,
-) -> Axes:
-    """Plot each server's log entries over time, by index and term, and show which of them it has applied."""
-    history = read(trace)
-    until = plot_end(history, end)
-    layout = lay_out_logs(history, until)
-    axes = style.panel_axes(axes or ax, logs_height(layout))
-    draw_time_axis(axes, history, until, labels)
-    shade_faults(axes, entry_windows(history, until))
-    if not layout.ends:
-        style.draw_placeholder(axes, "no log entries in this run")
-        style.draw_header(axes, TITLE)
-        return axes
-    names = short_names(history)
-    scale_width = max(style.text_width(text, SCALE_SIZE) for text in _level_labels(layout)) + 0.06
-    style.set_up_rows(axes, [names.get(name, name) for name in layout.bars], scale_width)
-    style.draw_row_lines(axes, len(layout.bars))
-    _draw_bars(axes, layout)
-    off = {name: _off_periods(history, name, until) for name in layout.bars}
-    for row, (name, row_bars) in enumerate(layout.bars.items()):
-        _draw_scale(axes, row, layout)
-        _gray_out(axes, row, off[name])
-        markers = [marker for marker in layout.marks if marker.server == name]
-        labeled = False
-        for bar in _bars_to_label(row_bars, _level_height(axes, layout), round(_us_per_inch(axes))):
-            marker_times = {marker.at for marker in markers if bar.span.first <= marker.first <= bar.span.last}
-            labeled |= _draw_label(axes, row, layout, bar, off[name], marker_times, _values(history, name, bar.span))
-        if not history.is_raft_only:
-            labeled |= _label_thin_tail(axes, row, layout, row_bars)
-        if not labeled:
-            _draw_term_summary(axes, row, layout, name)
-    _draw_markers(axes, layout, until)
-    style.draw_header(axes, TITLE, _legend_keys(layout, any(off.values())))
+    at: Sequence[Time] | Time | None = None,
+) -> Any:
+    """Draw each server's Raft log as a row of boxes, at up to six moments.
+
+    `at` lists seconds, or times as in a scenario, such as `["0s", "crash + 1s", "end"]`. The result is then a 16:9
+    slide, unless you pass axes. Without `at`, it is a panel with up to three moments that show how the logs differed.
+    """
+    history, axes = read(trace), axes or ax
+    until = plot_end(history, end) if end is not None else getattr(trace, "ended_at", history.end)
+    if at is None:
+        moments = telling_moments(history, until)
+    else:
+        scenario = getattr(trace, "scenario", None)
+        moments, missing = find_moments(read_moments(at, scenario, "at"), scenario, history, until)
+        if missing:
+            raise SwarmsimError(f"at: {missing[0]}")
+        if axes is None:
+            return logs_slide(history, moments)
+    if axes is None:
+        drawing = LogDrawing(history, moments, style.AXIS_WIDTH, MAX_PANEL_HEIGHT, PANEL)
+        axes = style.panel_axes(None, drawing.height)
+    else:
+        height = axes.get_position().height * style.figure_of(axes).get_figheight()
+        drawing = LogDrawing(history, moments, style.width_of(axes), height, PANEL)
+    drawing.draw(axes, "Logs")
     return axes
 
 
-def _legend_keys(layout: LogLayout, has_off_periods: bool) -> list[LegendKey]:
-    spans = [bar.span for row_bars in layout.bars.values() for bar in row_bars]
-    used = {
-        "unknown": any(not span.term for span in spans),
-        "not yet": any(span.term and span.applied != span.start for span in spans),
-        "applied": any(span.term and span.applied is not None for span in spans),
-        "snapshot": any(span.snapshot for span in spans),
-    }
-    marker_kinds = {marker.kind for marker in layout.marks}
-    terms: dict[str, list[str]] = {}  # by color, because the colors repeat
-    for term in sorted({span.term for span in spans} - {0}):
-        terms.setdefault(term_color(term, solid=True), []).append(str(term))
-    return [
-        *(LegendKey(style.truncate(f"term {', '.join(same)}", 0.8, SMALL), color) for color, same in terms.items()),
-        *(key for kind, key in KEYS.items() if used[kind]),
-        *([OFF_KEY] if has_off_periods else []),
-        *(key for kind, key in MARKERS.items() if kind in marker_kinds),
-    ]
+def logs_panel(history: History, end: Micros) -> LogDrawing:
+    """Lay out the panel of the usual figure."""
+    return LogDrawing(history, telling_moments(history, end), PANEL_WIDTH, MAX_PANEL_HEIGHT, PANEL)
 
 
-def _off_periods(history: History, name: str, end: Micros) -> list[TimeSpan]:
-    node = history.nodes.by_name.get(name)
-    return [(start, until) for start, until, on in node.on.spans(0, end) if not on] if node is not None else []
+@style.styled
+def logs_slide(history: History, moments: Sequence[LogMoment], missing: Sequence[str] = ()) -> Picture:
+    """Draw the logs on a slide. `missing` says why other moments are not on it."""
+    figure = Picture(figsize=(SLIDE_WIDTH, SLIDE_HEIGHT), dpi=style.DPI)
+    width, height = SLIDE_WIDTH - 2 * SLIDE_MARGIN, SLIDE_HEIGHT - 2 * SLIDE_MARGIN - SLIDE_TITLE
+    drawing = LogDrawing(history, moments, width, height, SLIDE)
+    title = f"The Raft logs of {count_of(len(drawing.names), 'server')}" if drawing.names else "The Raft logs"
+    figure.alt_text = f"{title} at {', '.join(moment.title for moment in moments)}"
+    inches = figure.dpi_scale_trans
+    figure.text(SLIDE_MARGIN, SLIDE_HEIGHT - SLIDE_MARGIN, title, size=24, weight="bold", va="top", transform=inches)
+    if missing:
+        note = style.truncate(f"Not drawn: {'; '.join(missing)}", width, 12)
+        figure.text(SLIDE_MARGIN, 0.1, note, size=12, color=VERMILLION, transform=inches)
+    bottom = SLIDE_MARGIN + (height - drawing.height) / 2
+    box = (SLIDE_MARGIN / SLIDE_WIDTH, bottom / SLIDE_HEIGHT, width / SLIDE_WIDTH, drawing.height / SLIDE_HEIGHT)
+    drawing.draw(figure.add_axes(box))
+    return figure
 
 
-def term_color(term: int, solid: bool) -> str:
-    """Return a term's color, which is the same in all figures. Unless `solid`, it is the paler shade."""
-    if not term:
-        return PALE
-    white = APPLIED_TINT if solid else UNAPPLIED_TINT
-    red, green, blue = (white + (1 - white) * part for part in to_rgb(TERM_COLORS[(term - 2) % len(TERM_COLORS)]))
-    return to_hex((red, green, blue))
+class LogDrawing:
+    """The logs at some moments, laid out for a space in inches. `height` is the part of that space that they need."""
+
+    def __init__(
+        self, history: History, moments: Sequence[LogMoment], width: float, height: float, scale: Scale
+    ) -> None:
+        self.moments, self.width, self.scale = moments, width, scale
+        self.pictures = log_rows(history, moments)
+        self.rows = [row for rows in self.pictures for row in rows]
+        short = short_names(history)
+        self.names = {row.server: style.truncate_start(short[row.server], 3, NAME_SIZE) for row in self.rows}
+        self.columns = fold(self.rows)
+        if not self.rows:
+            self.height = 2 * scale.line
+            return
+        terms = {row.log.entries[c[0]].term for row in self.rows for c in self.columns if c[0] in row.log.entries}
+        self.colors = {term: TERM_COLORS[i % len(TERM_COLORS)] for i, term in enumerate(sorted(terms - {0}))}
+        self.entries = [row.log.entries.get(c[0]) for row in self.rows for c in self.columns if len(c) == 1]
+        self.name_width = max(text_width(name, NAME_SIZE, "bold") for name in self.names.values()) + 0.2
+        self.spells_roles = True
+        self._fit(height)
+        if self.row * NOTE_SIZE < 0.75 * scale.font:
+            self.spells_roles = False
+            self._fit(height)
+
+    # -- layout --
+    def _fit(self, height: float) -> None:
+        """Choose the grid with the highest rows, and then widen the boxes for their values if there is room."""
+        role_size = NOTE_SIZE if self.spells_roles else NAME_SIZE
+        roles = (line for row in self.rows for line in self._role(row).split("\n"))
+        self.left = self.name_width + max(text_width(line, role_size, "bold") for line in roles) + 0.15
+        self.left = max(self.left, text_width("index", INDEX_SIZE) + 0.2)
+        needed = [self._needed_width(column) for column in self.columns]
+        across = self.left + max(2 * BOX_WIDTH, sum(max(BOX_WIDTH, width) for width in needed)) + GAP
+        down = INDEX_HEIGHT + len(self.names) + GAP / 2
+        legend_height = 2 * self.scale.line
+
+        def row_height(per_line: int) -> float:
+            lines = ceil(len(self.moments) / per_line)
+            free = max(height - legend_height - lines * self.scale.line, height / 4)
+            return min(self.width / (per_line * across - GAP), free / (lines * down), self.scale.max_row)
+
+        self.per_line = max(range(1, len(self.moments) + 1), key=lambda count: (row_height(count), count))
+        self.row = row_height(self.per_line)
+        self.step_x = (self.width + GAP * self.row) / self.per_line
+        self.step_y = self.scale.line + down * self.row
+        self.height = ceil(len(self.moments) / self.per_line) * self.step_y + legend_height
+        self.note_size = max(NOTE_SIZE * self.row, 0.75 * self.scale.font)
+        room = BOX_WIDTH + (self.step_x / self.row - across) / max(1, len(needed))
+        notes = {entry.value or entry.kind for entry in self.entries if entry} if self.has_room_for_notes else set()
+        wanted = (text_width(note, self.note_size) / self.row + 0.2 for note in notes)
+        box = min(max([1.0, *wanted]), room, MAX_BOX_WIDTH)
+        self.edges = list(accumulate((max(box, width) for width in needed), initial=self.left))
+
+    @property
+    def has_room_for_notes(self) -> bool:
+        return self.note_size <= 1.35 * NOTE_SIZE * self.row
+
+    def _needed_width(self, column: range) -> float:
+        terms = (_terms(row, column) for row in self.rows if column[0] in row.log.entries)
+        widths = [text_width(_indexes(column), INDEX_SIZE), *(text_width(text, TERM_SIZE) for text in terms)]
+        return max(widths) + 0.25
+
+    def _role(self, row: LogRow) -> str:
+        if row.role in ("off", ""):
+            return row.role or ("no role" if self.spells_roles else "–")
+        return f"{row.role}\nterm {row.term}" if self.spells_roles else f"{row.role[0].upper()}{row.term}"
+
+    # -- drawing --
+    def draw(self, axes: Axes, title: str = "") -> None:
+        self.axes = axes
+        axes.set(xlim=(0, self.width), ylim=(self.height, 0), xticks=[], yticks=[])
+        axes.set_axis_off()
+        if title:
+            style.draw_header(axes, title)
+        if not self.rows:
+            self._write(0, self.scale.line, "no Raft log to draw", self.scale.font, ha="left", color=SOFT)
+            return
+        self.signs: set[str] = set()  # those that were drawn, which the legend explains
+        for number, (moment, rows) in enumerate(zip(self.moments, self.pictures, strict=True)):
+            line, place = divmod(number, self.per_line)
+            self._draw_moment(place * self.step_x, line * self.step_y, moment, rows)
+        self._draw_legend()
+
+    def _write(self, x: float, y: float, text: str, size: float, **props: Any) -> None:
+        self.axes.text(x, y, text, size=size, **{"ha": "center", "va": "center_baseline", **props})
+
+    def _draw_box(self, x: float, y: float, width: float, height: float, color: str, **props: Any) -> None:
+        """Draw a box whose left edge has its middle at `x` and `y`."""
+        props["linewidth"] = props.get("linewidth", 0) * (0.6 + 2.4 * height)
+        self.axes.add_artist(Rectangle((x, y - height / 2), width, height, facecolor=color, clip_on=False, **props))
+
+    def _draw_cross(self, x: float, y: float, size: float) -> None:
+        props: Props = {"markerfacecolor": VERMILLION, "markeredgecolor": "white", "markeredgewidth": size / 16}
+        self.axes.plot([x], [y], marker="X", markersize=size, clip_on=False, scalex=False, scaley=False, **props)
+
+    def _draw_moment(self, x: float, y: float, moment: LogMoment, rows: Sequence[LogRow]) -> None:
+        size = 1.2 * self.scale.font if self.scale is SLIDE else self.scale.font
+        title = style.truncate(moment.title, self.step_x - GAP * self.row, size, "bold")
+        self._write(x, y + self.scale.line / 2, title, size, ha="left", weight="bold")
+        edges = [x + edge * self.row for edge in self.edges]
+        y += self.scale.line + INDEX_HEIGHT * self.row / 2
+        self._write(edges[0] - 0.12 * self.row, y, "index", INDEX_SIZE * self.row, ha="right", color=SOFT)
+        for column, left, right in zip(self.columns, edges, edges[1:], strict=False):
+            self._write((left + right) / 2, y, _indexes(column), INDEX_SIZE * self.row, color=SOFT)
+        for number, row in enumerate(rows):
+            middle = y + (INDEX_HEIGHT / 2 + number + 0.5) * self.row
+            self._draw_server(x, middle, row, edges)
+
+    def _draw_server(self, x: float, y: float, row: LogRow, edges: Sequence[float]) -> None:
+        unit, gap = self.row, 0.04 * self.row
+        if row.role == "off":
+            self._draw_box(x - gap, y, edges[-1] - x + 2 * gap, 0.98 * unit, PALE, zorder=0.5)
+        self._write(x, y, self.names[row.server], NAME_SIZE * unit, ha="left", weight="bold")
+        look: Props = {"color": BLUE, "weight": "bold"} if row.role == "leader" else {"color": SOFT}
+        size = unit * (NOTE_SIZE if self.spells_roles else NAME_SIZE)
+        look |= {"va": "center"} if "\n" in self._role(row) else {}
+        self._write(edges[0] - 3 * gap, y, self._role(row), size, ha="right", **look)
+        if row.log.snapshot:
+            right = edges[sum(column[0] <= row.log.snapshot for column in self.columns)]
+            self._draw_snapshot(edges[0] + gap, y, right - edges[0] - 2 * gap, row.log.snapshot_term)
+        elif not row.log.entries:
+            self._write(edges[0] + 3 * gap, y, "no entries", NOTE_SIZE * unit, ha="left", color=SOFT, style="italic")
+        for column, left, right in zip(self.columns, edges, edges[1:], strict=False):
+            if column[0] in row.log.entries:
+                self._draw_entry(left + gap, y, right - left - 2 * gap, row, column)
+
+    def _draw_snapshot(self, x: float, y: float, width: float, term: int) -> None:
+        size = INDEX_SIZE * self.row
+        self._draw_box(x, y, width, BOX_HEIGHT * self.row, SOFT, label="snapshot", **COMMITTED)
+        texts = [f"snapshot, last term {term}", f"snapshot\nlast term {term}"] if term else []
+        for text in (*texts, "snapshot", "S"):
+            if max(text_width(line, size) for line in text.split("\n")) < width - 0.1 * self.row:
+                break
+        self.signs.add(text)
+        self._write(x + width / 2, y, text, size, color="white", va="center")
+
+    def _draw_entry(self, x: float, y: float, width: float, row: LogRow, column: range) -> None:
+        unit, entry = self.row, row.log.entries[column[0]]
+        color = self.colors.get(entry.term, "white") if entry.term == row.log.entries[column[-1]].term else "white"
+        edge = COMMITTED if column[0] <= row.log.commit else UNCOMMITTED
+        self._draw_box(x, y, width, BOX_HEIGHT * unit, color, label="entry", **edge)
+        note, size = self._note(entry, width - 0.08 * unit) if len(column) == 1 else (FOLD, 0.7 * NOTE_SIZE * unit)
+        self.signs |= set() if entry.value and len(column) == 1 else {note}
+        self._write(x + width / 2, y - (0.16 * unit if note else 0), _terms(row, column), TERM_SIZE * unit)
+        if note:
+            self._write(x + width / 2, y + 0.25 * unit, note, size, style="italic" if note == entry.kind else "normal")
+        if column[0] in row.lost:
+            self._draw_cross(x + width - 0.05 * unit, y - 0.36 * unit, 24 * unit)
+
+    def _note(self, entry: LogEntry, width: float) -> tuple[str, float]:
+        """Return the text below an entry's term, and its size. A value is cut short only if enough of it remains."""
+        text = style.drawable(entry.value or entry.kind)
+        shown = style.truncate(text, width, self.note_size)
+        if self.has_room_for_notes and (shown == text or len(shown) >= MIN_VALUE_LENGTH):
+            return shown, self.note_size
+        return KINDS.get(entry.kind, ""), 1.2 * NOTE_SIZE * self.row
+
+    def _draw_legend(self) -> None:
+        """Explain the boxes in one line, and the abbreviations in a second."""
+        font, line = self.scale.font, self.scale.line
+        keys = {"known to be committed": COMMITTED, "not known to be committed": UNCOMMITTED}
+        keys |= {"gone in the next picture": {}} if any(row.lost for row in self.rows) else {}
+        font = min(font, self.width / sum(text_width(text, 1) + 1 / 25 for text in keys))
+        x, y = 0.0, self.height - 1.3 * line
+        for text, edge in keys.items():
+            if edge:
+                self._draw_box(x, y, font / 60, font / 60, "white", **edge)
+            else:
+                self._draw_cross(x + font / 120, y, font)
+            self._write(x + font / 42, y, text, font, ha="left")
+            x += text_width(text, font) + font / 25
+        notes = ["A box is an entry with its term."]
+        notes += [f"{sign} {text}." for sign, text in SIGNS.items() if sign in self.signs]
+        notes += [] if self.spells_roles else ["L, F, C: leader, follower, candidate, with its term."]
+        text = "   ".join(notes)
+        self._write(0, y + 0.9 * line, text, min(font, self.width / text_width(text, 1)), ha="left", color=SOFT)
 
 
-def _level_y(layout: LogLayout, row: int, level: float) -> float:
-    """Return the y position of the lower edge of a level in a row."""
-    return row + 1 - PADDING - (1 - 2 * PADDING) * level / len(layout.ends)
+def _indexes(column: range) -> str:
+    return f"{column[0]}–{column[-1]}" if len(column) > 1 else str(column[0])
 
 
-def _level_height(axes: Axes, layout: LogLayout) -> float:
-    """Return the height of one level in inches."""
-    return style.row_height(axes) * (1 - 2 * PADDING) / len(layout.ends)
-
-
-def _draw_bars(axes: Axes, layout: LogLayout) -> None:
-    """Draw the bars as one collection for each style, because a collection has only one hatch color."""
-    shapes: dict[tuple[str, str, str], list[Box]] = {}
-    for row, row_bars in enumerate(layout.bars.values()):
-        for low, high, span in row_bars:
-            bottom, top = _level_y(layout, row, low), _level_y(layout, row, high + 1)
-            for solid, start, until in span.parts:
-                if start < until:
-                    shapes.setdefault(_bar_style(span, solid), []).append(_box(start, until, bottom, top))
-    width = 0.6 if _level_height(axes, layout) >= TEXT_HEIGHT else 0.0  # on thin levels, edges would cross the labels
-    for (face, edge, hatch), boxes in shapes.items():
-        props: Props = {"facecolor": face, "edgecolor": edge, "hatch": hatch or None, "linewidth": width}
-        axes.add_collection(PolyCollection(boxes, zorder=2, **props), autolim=False)
-
-
-def _bar_style(span: EntrySpan, solid: bool) -> tuple[str, str, str]:
-    """Return the face color, edge color and hatch of a bar."""
-    face = term_color(span.term, solid)
-    if solid or not span.term:
-        return face, INK, SNAPSHOT_HATCH if span.snapshot else ""
-    red, green, blue = to_rgb(TERM_COLORS[(span.term - 2) % len(TERM_COLORS)])
-    return face, to_hex((HATCH_SHADE * red, HATCH_SHADE * green, HATCH_SHADE * blue)), UNAPPLIED_HATCH
-
-
-def _box(start: Micros, until: Micros, bottom: float, top: float) -> Box:
-    return [(start / 1e6, bottom), (start / 1e6, top), (until / 1e6, top), (until / 1e6, bottom)]
-
-
-def _gray_out(axes: Axes, row: int, off: Sequence[TimeSpan]) -> None:
-    """Gray out a log while its host is off: the log is on the disk, but nothing reads it."""
-    spans = [(start / 1e6, (until - start) / 1e6) for start, until in off]
-    if spans:
-        axes.broken_barh(spans, (row, 1), facecolor=OFF, alpha=0.75, linewidth=0, zorder=3)
-
-
-def _level_labels(layout: LogLayout) -> list[str]:
-    """Return the index or range of indexes of each level, lowest first."""
-    firsts = [layout.lowest, *(end + 1 for end in layout.ends[:-1])]
-    return [str(a) if a == b else f"{a}–{b}" for a, b in zip(firsts, layout.ends, strict=True)]
-
-
-def _draw_scale(axes: Axes, row: int, layout: LogLayout) -> None:
-    """Label the left edge with all indexes, or with the lowest and the highest if the levels are thin."""
-    labels = dict(enumerate(_level_labels(layout)))
-    if _level_height(axes, layout) < TEXT_HEIGHT * 0.9:
-        low, high = str(layout.lowest), str(layout.ends[-1])
-        labels = {0: low, len(labels) - 1: high} if style.row_height(axes) > 2.4 * TEXT_HEIGHT else {}
-    margin = TEXT_HEIGHT / 2 / style.row_height(axes)  # keeps the labels inside their row
-    for level, text in labels.items():
-        y = min(max(_level_y(layout, row, level + 0.5), row + margin), row + 1 - margin)
-        style.draw_scale_label(axes, y, text, SCALE_SIZE)
-
-
-# ---- labels on bars ---------------------------------------------------------------------------------------
-
-
-def _bars_to_label(row_bars: Sequence[LogBar], level_height: float, min_duration: Micros) -> list[LogBar]:
-    """Return the bars that are high enough for a label. Thin bars of one term are stacked to make room."""
-    if level_height >= TEXT_HEIGHT:
-        return list(row_bars)
-    stacks: list[LogBar] = []
-    for bar in sorted(row_bars, key=lambda bar: (bar.span.term, bar.low, bar.span.start)):
-        stacked = _stack_bars(stacks[-1], bar, min_duration) if stacks else None
-        if stacked is None:
-            stacks.append(bar)
-        else:
-            stacks[-1] = stacked
-    return [bar for bar in stacks if (bar.high - bar.low + 1) * level_height >= TEXT_HEIGHT]
-
-
-def _stack_bars(a: LogBar, b: LogBar, min_duration: Micros) -> LogBar | None:
-    """Combine two adjacent, similar bars over the time they have in common, or return None.
-
-    That time must be at least `min_duration`, and at least half the length of each bar.
-    """
-    lower, upper = a.span, b.span
-    start, until = max(lower.start, upper.start), min(lower.until, upper.until)
-    same_state = (lower.applied is None) == (upper.applied is None)
-    similar = lower.term == upper.term and same_state and not lower.snapshot and not upper.snapshot
-    long_enough = until - start >= max(min_duration, (lower.until - lower.start) / 2, (upper.until - upper.start) / 2)
-    if not similar or not long_enough or b.low != a.high + 1:
-        return None
-    applied = None if lower.applied is None or upper.applied is None else max(lower.applied, upper.applied, start)
-    return LogBar(a.low, b.high, EntrySpan(lower.first, upper.last, lower.term, start, until, applied))
-
-
-def _values(history: History, name: str, span: EntrySpan) -> str:
-    """Return the values that were proposed for the entries of a span, or "" if it has none or too many to show."""
-    if span.snapshot or span.last - span.first >= MAX_VALUES:
-        return ""
-    values = history.proposed_values.log[name].at(max(span.start, span.until - 1))
-    return ", ".join(style.truncate(values[i], 1.0, SMALL) for i in range(span.first, span.last + 1) if i in values)
-
-
-def _draw_label(
-    axes: Axes,
-    row: int,
-    layout: LogLayout,
-    bar: LogBar,
-    off: Sequence[TimeSpan],
-    markers_at: Collection[Micros],
-    values: str,
-) -> bool:
-    """Label the unapplied and the applied part of a bar, and return whether any label fit.
-
-    The bare term number is used only if no longer label fits.
-    """
-    middle = _level_y(layout, row, (bar.low + bar.high + 1) / 2)
-    bare_term = [str(bar.span.term)] if bar.span.term else []
-    choices = _label_choices(bar.span)
-    if values:
-        choices = [*(f"{values} ({text})" for text in choices), values]
-    for texts in (choices, bare_term):
-        labeled = False
-        for solid, start, until in bar.span.parts:
-            spot = _find_spot(axes, texts, (start, until), off, markers_at)
-            if spot is not None:
-                labeled = True
-                axes.text(spot.x, middle, spot.text, **_text_props(bar.span, solid, spot.on))
-        if labeled:
-            return True
-    return False
-
-
-def _label_thin_tail(axes: Axes, row: int, layout: LogLayout, row_bars: Sequence[LogBar]) -> bool:
-    """Write a label above the end of a log that is not applied and too thin for a label. Return whether it fit."""
-    unapplied = [bar for bar in row_bars if bar.span.applied is None and bar.span.term]
-    if not unapplied:
-        return False
-    longest = max(unapplied, key=lambda bar: bar.span.until - bar.span.start)
-    until, level_height = longest.span.until, _level_height(axes, layout)
-    above = (bar for bar in row_bars if bar.low >= longest.low and bar.span.start < until <= bar.span.until)
-    top = max(above, key=lambda bar: bar.high)
-    is_thin = (top.high - longest.low + 1) * level_height < TEXT_HEIGHT
-    has_room = (len(layout.ends) - top.high - 1) * level_height > 1.3 * TEXT_HEIGHT
-    texts = [f"{text}: not applied" for text in _label_choices(longest.span._replace(last=top.span.last))]
-    spot = _find_spot(axes, texts, (top.span.start, until), [], ())
-    if spot is None or not is_thin or not has_room or top.span.term != longest.span.term:
-        return False
-    axes.text(spot.x, _level_y(layout, row, top.high + 1), spot.text, size=SMALL, va="bottom", color=INK, zorder=4)
-    return True
-
-
-def _draw_term_summary(axes: Axes, row: int, layout: LogLayout, name: str) -> None:
-    """Write the range of terms in the empty top left corner of a row, for a log whose bars have no room for labels."""
-    terms = layout.terms[name]
-    height = 1.3 * TEXT_HEIGHT / style.row_height(axes)
-    if not terms or height > 1 - PADDING:
-        return
-    text = f"terms {min(terms)} to {max(terms)}" if len(terms) > 1 else f"term {min(terms)}"
-    bottom = row + PADDING + height  # of the text; y grows downward
-    bars_in_the_way = [bar for bar in layout.bars[name] if _level_y(layout, row, bar.high + 1) < bottom]
-    free_until = min((bar.span.start for bar in bars_in_the_way), default=0)
-    if style.text_width(text, SMALL) + 0.1 < free_until / _us_per_inch(axes):
-        axes.text(0.05 * _us_per_inch(axes) / 1e6, row + PADDING + height / 2, text, size=SMALL, va="center", color=INK)
-
-
-def _text_props(span: EntrySpan, solid: bool, on: bool) -> Props:
-    props: Props = {"size": SMALL, "va": "center", "zorder": 4, "color": INK}
-    if span.snapshot or not solid or not on:  # keep hatches from running through the text
-        props["bbox"] = {"facecolor": term_color(span.term, solid) if on else OFF, "edgecolor": "none", "pad": 0.4}
-    return props
-
-
-class LabelSpot(NamedTuple):
-    """The position and text of a label, and whether the host is on at that position."""
-
-    x: float
-    text: str
-    on: bool
-
-
-def _find_spot(
-    axes: Axes, texts: Sequence[str], span: TimeSpan, off: Sequence[TimeSpan], markers_at: Collection[Micros]
-) -> LabelSpot | None:
-    """Return the longest label that fits, at its earliest position. Prefer the periods in which the host is on."""
-    inch = _us_per_inch(axes)
-    on_parts, off_parts = _split_by_power(span, off)
-    for parts in (on_parts, off_parts):
-        for text in texts:
-            for start, until in parts:
-                left, right = ((0.1 if edge in markers_at else 0.04) * inch for edge in (start, until))
-                if until - start >= left + style.text_width(text, SMALL) * inch + right:
-                    return LabelSpot((start + left) / 1e6, text, parts is on_parts)
-    return None
-
-
-def _us_per_inch(axes: Axes) -> float:
-    """Return the number of microseconds that one inch of the time axis covers."""
-    return round(axes.get_xlim()[1] * 1e6) / style.width_of(axes)
-
-
-def _label_choices(span: EntrySpan) -> list[str]:
-    """Return the possible labels for a span of entries, most informative first."""
-    if not span.term:
-        return []
-    if span.snapshot:
-        return [f"snapshot to {span.last}: term {span.term}", f"snapshot to {span.last}", f"to {span.last}"]
-    indices = f"{span.first} to {span.last}" if span.last > span.first else str(span.first)
-    return [f"index {indices}, term {span.term}", f"{indices}: term {span.term}", f"term {span.term}"]
-
-
-def _split_by_power(span: TimeSpan, off: Sequence[TimeSpan]) -> tuple[list[TimeSpan], list[TimeSpan]]:
-    """Split a span of time into the parts in which the host is on, and those in which it is off."""
-    start, until = span
-    on_parts, off_parts = [], []
-    for off_start, off_end in off:
-        if off_start < until and start < off_end:
-            on_parts.append((start, off_start))
-            off_parts.append((max(start, off_start), min(until, off_end)))
-            start = off_end
-    return [*on_parts, (start, until)], off_parts
-
-
-def _draw_markers(axes: Axes, layout: LogLayout, end: Micros) -> None:
-    """Draw the markers for conflicts and lost entries, skipping those that would be too close together."""
-    for kind, key in MARKERS.items():
-        for row, name in enumerate(layout.bars):
-            by_time = {mark.at: mark for mark in reversed(layout.marks) if mark.server == name and mark.kind == kind}
-            for at in thin_out(sorted(by_time), end, round(style.width_of(axes) * 12)):
-                level = bisect_left(layout.ends, by_time[at].first)
-                y = _level_y(layout, row, min(level, len(layout.ends) - 1) + 0.5)
-                axes.plot([at / 1e6], [y], linestyle="", clip_on=False, zorder=5, **style.marker_props(key))
+def _terms(row: LogRow, column: range) -> str:
+    first, last = (row.log.entries[index].term or "?" for index in (column[0], column[-1]))
+    return str(first) if first == last else f"{first}–{last}"

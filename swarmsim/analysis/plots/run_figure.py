@@ -26,7 +26,7 @@ from ..history.long_runs import LONG_RUN, is_long
 from .beliefs import beliefs, beliefs_height
 from .entries import entries, entry_windows, strip_height
 from .lanes import lanes, lanes_height, raft_members
-from .logs import lay_out_logs, logs, logs_height
+from .logs import PANEL_WIDTH, logs_panel
 from .replicas import draw_services, replicas_height
 from .stages import HEIGHT as STAGES_HEIGHT
 from .stages import created_task, find_task, stages
@@ -92,6 +92,7 @@ def run_figure(trace: TraceSource, heading: Heading | None = None, end: float | 
     windows = entry_windows(history, story.cut) if is_detailed else []
     faults = RunPanel(entries, strip_height(windows, story.cut, width))
     panels = _panels(history, story, is_detailed)
+    logs = logs_panel(history, until) if LOGS in story.panels else None
     partitioned = is_detailed and any(blocks for _, _, blocks in history.reachability.blocks.spans(0, until))
 
     figure = Picture(dpi=DPI)
@@ -99,14 +100,15 @@ def run_figure(trace: TraceSource, heading: Heading | None = None, end: float | 
     top = _draw_heading(figure, heading)
     heights = [faults.height, verdicts_height(rows), *(panel.height for panel in panels)]
     heights += [STAGES_HEIGHT + FOOTER_HEIGHT if task else 0, TOPOLOGY_HEIGHT if partitioned else 0]
+    heights += [logs.height + (FOOTER_HEIGHT - MARGIN if task or partitioned else 0)] if logs else []
     total = top + sum(HEADER_HEIGHT + height for height in heights if height) + FOOTER_HEIGHT
     figure.set_size_inches(WIDTH, total)
     y = total - top
 
-    def add_axes(height: float, width: float = AXIS_WIDTH, gap: float = 0) -> Axes:
+    def add_axes(height: float, width: float = AXIS_WIDTH, gap: float = 0, left: float = LEFT) -> Axes:
         nonlocal y
         y -= gap + HEADER_HEIGHT + height
-        return figure.add_axes((LEFT / WIDTH, y / total, width / WIDTH, height / total))
+        return figure.add_axes((left / WIDTH, y / total, width / WIDTH, height / total))
 
     if faults.height:
         faults.draw(history, add_axes(faults.height, width), story.cut / 1e6, labels=False)
@@ -121,6 +123,8 @@ def run_figure(trace: TraceSource, heading: Heading | None = None, end: float | 
             axes.axvline(at / 1e6, color=VERMILLION, linewidth=1.0, zorder=2.8, clip_on=False)  # below the texts
     if story.cut < until:
         _draw_break(figure.axes[-1], story)
+    if logs:
+        logs.draw(add_axes(logs.height, PANEL_WIDTH, FOOTER_HEIGHT - MARGIN, MARGIN), "Logs")
     if task:
         stages(history, add_axes(STAGES_HEIGHT, gap=FOOTER_HEIGHT), until / 1e6, task)
     if partitioned:
@@ -154,8 +158,6 @@ def _panels(history: History, story: Story, is_detailed: bool) -> list[RunPanel]
             panels.append(RunPanel(status.node_status, nodes_height))
     if MANAGERS in story.panels:
         panels.append(RunPanel(lanes, lanes_height(len(raft_members(history)))))
-    if LOGS in story.panels:
-        panels.append(RunPanel(logs, logs_height(lay_out_logs(history, story.cut))))
     if SERVICES in story.panels:
         draw = partial(draw_services, names=story.services, measured_until=story.end)
         panels.append(RunPanel(draw, replicas_height(len(story.services))))

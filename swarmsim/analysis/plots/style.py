@@ -111,7 +111,7 @@ class Panel(Axes):
     """The axes of a panel that has a figure of its own, which a notebook displays."""
 
     def _repr_png_(self) -> bytes:
-        figure = _figure_of(self)
+        figure = figure_of(self)
         assert isinstance(figure, Picture), "a panel outside a picture"
         return figure._repr_png_()
 
@@ -222,16 +222,16 @@ def _first_line(text: str, max_width: float, separators: str, size: float, weigh
 
 def width_of(axes: Axes) -> float:
     """Return the width of the axes in inches."""
-    return float(axes.get_position().width * _figure_of(axes).get_figwidth())
+    return float(axes.get_position().width * figure_of(axes).get_figwidth())
 
 
 def row_height(axes: Axes) -> float:
     """Return the height of one row of the panel in inches."""
     low, high = sorted(axes.get_ylim())
-    return float(axes.get_position().height * _figure_of(axes).get_figheight() / (high - low))
+    return float(axes.get_position().height * figure_of(axes).get_figheight() / (high - low))
 
 
-def _figure_of(axes: Axes) -> Figure:
+def figure_of(axes: Axes) -> Figure:
     figure = axes.get_figure(root=True)
     assert figure is not None, "axes without a figure"
     return figure
@@ -256,7 +256,7 @@ def draw_header(axes: Axes, title: str, keys: Sequence[LegendKey] = ()) -> None:
     """Draw the panel's title, with the legend to its right. Entries that do not fit go into further lines above."""
     # `inch_x` and `inch_y` are one inch in axes coordinates.
     inch_x = 1 / width_of(axes)
-    inch_y = 1 / (axes.get_position().height * _figure_of(axes).get_figheight())
+    inch_y = 1 / (axes.get_position().height * figure_of(axes).get_figheight())
     y = 1 + 0.13 * inch_y
     placement: Props = {"transform": axes.transAxes, "clip_on": False}
     axes.text(0, y, title, weight="bold", va="center", **placement)

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+from math import isfinite
+
 from matplotlib.axes import Axes
 
-from swarmsim.api.values import Micros
+from swarmsim.api.values import Duration, Micros, is_number, plain_value, read_duration
+from swarmsim.errors import SwarmsimError
 from swarmsim.trace.events import HostsReady
 from ..history import History
 from .style import PALE, width_of
 
+Time = float | Duration  # seconds, or a duration such as `30s`
 SECOND: Micros = 1_000_000
 MINUTE, HOUR, DAY = 60, 3_600, 86_400
 #: The possible intervals between ticks, in seconds. Shorter intervals are 1, 2 or 5 times a power of ten.
@@ -18,9 +22,17 @@ MAX_TICKS = 12
 MIN_WIDTH = 5.0  # in inches; a narrower axis gets fewer ticks
 
 
-def plot_end(history: History, end: float | None = None) -> Micros:
-    """Return the time at which a plot ends: `end` (in seconds) if given, or else the last event. Never returns 0."""
-    return (history.end if end is None else round(end * 1e6)) or SECOND
+def read_time(time: Time, argument: str) -> Micros:
+    if not is_number(seconds := plain_value(time)):
+        return read_duration(time, argument)
+    if not isfinite(seconds) or seconds < 0:
+        raise SwarmsimError(f"{argument}: {time} is not a time in the run")
+    return round(seconds * 1e6)
+
+
+def plot_end(history: History, end: Time | None = None) -> Micros:
+    """Return the time at which a plot ends: `end` if given, or else the last event. Never returns 0."""
+    return (history.end if end is None else read_time(end, "end")) or SECOND
 
 
 def draw_time_axis(axes: Axes, history: History, end: Micros, labels: bool = True) -> None:

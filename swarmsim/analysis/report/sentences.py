@@ -66,6 +66,7 @@ SENTENCES: dict[type, str] = {
     ev.EntriesAppended: "{node} appends log entries starting at index {first} (terms {terms})",
     ev.EntriesApplied: "{node} applies log entries starting at index {first} (terms {terms})",
     ev.SnapshotInstalled: "{node} installs a snapshot up to index {index}",
+    ev.LogCompacted: "{node} discards its log entries up to index {index}",
     ev.RaftRestarted: "{node} loads its Raft state: term {term}, log up to index {last_index}[, voted for {voted_for}]",
     ev.LogRepaired: "{node} truncates a torn record from its log: {lost}",
     ev.SnapshotBroken: "{node} cannot read its snapshot at index {index}",

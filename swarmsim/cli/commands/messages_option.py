@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 from typing import TYPE_CHECKING
 
 from swarmsim.api.values import Micros, format_duration, parse_duration
@@ -11,7 +12,6 @@ from swarmsim.text import shell_quote
 from .figure_process import import_plots
 
 if TYPE_CHECKING:
-    from swarmsim.analysis.plots.sequence_rows import Diagram
     from swarmsim.runner.result import Result
     from swarmsim.scenario.loader import Scenario
 
@@ -45,8 +45,8 @@ class MessagesOption:
             if not self.length:
                 raise ValueError(f"the period `{period}` is empty; FOR must be longer than 0s")
 
-    def diagram(self, result: Result) -> tuple[Diagram, list[str]]:
-        """Return the diagram, and the lines that the report prints about it."""
+    def prepare(self, result: Result) -> list[str]:
+        """Make the diagram, and return the lines that the report prints about it."""
         from swarmsim.analysis.checks import ScenarioBinding
         from swarmsim.analysis.plots.sequence_rows import Diagram
         from swarmsim.runner.messages.choice import diagram_of
@@ -57,18 +57,16 @@ class MessagesOption:
             diagram = Diagram(f"Messages from {self.at}", [], [], f"`{self.at.anchor}` did not occur in this run.")
         else:
             diagram = diagram_of(result, self.what, start, end)
+        self.diagram = diagram
         if diagram.next_start is None:
-            return diagram, [] if diagram.rows else [f"empty diagram: {diagram.caption}"]
+            return [] if diagram.rows else [f"empty diagram: {diagram.caption}"]
         rest = "" if end is None else f"+{format_duration(max(1, end - diagram.next_start))}"
         option = shell_quote(f"{self.what}@{format_duration(diagram.next_start)}{rest}")
-        return diagram, [f"next page: --messages {option}"]
+        return [f"next page: --messages {option}"]
 
+    def picture(self, file_format: str) -> bytes:
+        from swarmsim.analysis.plots.sequence import draw
 
-def picture_of(diagram: Diagram, file_format: str) -> bytes:
-    import io
-
-    from swarmsim.analysis.plots.sequence import draw
-
-    picture = io.BytesIO()
-    draw(diagram).savefig(picture, format=file_format)
-    return picture.getvalue()
+        picture = io.BytesIO()
+        draw(self.diagram).savefig(picture, format=file_format)
+        return picture.getvalue()

@@ -20,6 +20,9 @@ from .unused_options import warn_of_unused
 
 if TYPE_CHECKING:
     from swarmsim.runner.result import Result
+    from swarmsim.scenario.loader import Scenario
+    from .logs_option import LogsOption
+    from .messages_option import MessagesOption
 
 
 @with_overrides()
@@ -64,6 +67,12 @@ def run(
             help="Draw a sequence diagram of raft, gossip or a task (web.1) as the figure, such as raft@10s+5s.",
         ),
     ] = None,
+    logs: Annotated[
+        str | None,
+        typer.Option(
+            metavar="MOMENTS", help="Draw the Raft logs at up to six moments as the figure, such as 0s,crash,end."
+        ),
+    ] = None,
     x_sim: XSim = None,
     allow_daemon: AllowDaemon = None,
     no_copy: NoCopy = False,
@@ -76,10 +85,12 @@ def run(
     if quiet:
         reject_options({"--all": all_}, "--quiet")
     script = script_of(ctx)
-    wants_figure = not quiet or out is not None or figure is not None or messages is not None
+    reject_options({"--logs": logs is not None and messages is not None}, "--messages")
+    drawings = {"--messages": messages is not None, "--logs": logs is not None}
+    wants_figure = not quiet or out is not None or figure is not None or any(drawings.values())
     has_no_figure = "" in (out, figure)
-    reject_options({"--messages": has_no_figure and messages is not None}, "an empty --out or --output")
-    if wants_figure and messages is None:  # before the imports below, which take half of a short run
+    reject_options(drawings if has_no_figure else {}, "an empty --out or --output")
+    if wants_figure and not any(drawings.values()):  # before the imports below, which take half of a short run
         from .figure_process import figure_drawer
 
         task = pipeline[0] if pipeline else ""
@@ -93,10 +104,7 @@ def run(
     spec, scenario = spec.load_for_run(strict)
     warn_of_unused(overrides, [scenario], has_clients=script is not None, has_report=True)
     seed = scenario.seed if seed is None else seed
-    if messages is not None:
-        from .messages_option import MessagesOption, picture_of
-
-        messages_option = MessagesOption(messages, scenario)
+    drawing = _read_drawing(messages, logs, scenario)
     if wants_figure:
         figure = figure_path(figure, out, f"{safe_file_name(scenario.name)}-{seed}.svg", force)
     paths = {"trace": trace, "recording": record, "html": html, "run json": json_, "junit": junit, "figure": figure}
@@ -145,15 +153,28 @@ def run(
 
     files = {"html": html, "json": json_, "junit": junit, "trace": trace, "recording": record}
     written = [f"{kind} {path}" for kind, path in files.items() if path is not None and is_file_name(path)]
-    diagram, figure_notes = messages_option.diagram(result) if messages and figure else (None, [])
+    figure_notes = drawing.prepare(result) if drawing else []
     try:  # the report comes first, because drawing takes longer than the run
         print_run(result, quiet=quiet, everything=all_, figure=figure, written=written, figure_notes=figure_notes)
         sys.stdout.flush()
     finally:  # also if the output pipe is closed early
         if figure is not None:
             kind = figure_format(figure)
-            outputs.write("figure", [draw(result, kind) if diagram is None else picture_of(diagram, kind)])
+            outputs.write("figure", [drawing.picture(kind) if drawing else draw(result, kind)])
     return result.exit_code
+
+
+def _read_drawing(messages: str | None, logs: str | None, scenario: Scenario) -> MessagesOption | LogsOption | None:
+    """Return the option that replaces the usual figure, if there is one."""
+    if messages is not None:
+        from .messages_option import MessagesOption
+
+        return MessagesOption(messages, scenario)
+    if logs is not None:
+        from .logs_option import LogsOption
+
+        return LogsOption(logs, scenario)
+    return None
 
 
 def _print_notes(notes: list[str], result: Result) -> None:

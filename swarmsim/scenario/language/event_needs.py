@@ -41,6 +41,7 @@ _REFUSALS = {
     ("RestartOverruled", "DelayChosen"): f"{_NOTE} about a component; count RestartScheduled or RestartRefused",
     ("GraceChosen",): f"{_NOTE} about a component; count HeartbeatExpired",
     ("RouteExpected", "RouteAssumed"): f"{_NOTE} about routes; expect a service's `reachable_within`",
+    ("LogCompacted",): f"{_NOTE} for drawing the logs; count SnapshotInstalled",
     ("ManagersListed",): f"{_NOTE} about the managers; expect a node's `reachability`",
     ("PeersListed", "SuspicionListed"): f"{_NOTE} about gossip; expect a node's `gossip`, or count PeerSuspected",
     ("MessageDropped",): "is recorded only for a link's first packet; count an effect, such as BecameCandidate",

@@ -13,8 +13,8 @@ from matplotlib.transforms import Bbox
 
 from swarmsim.analysis.plots.style import STYLE
 
-TIME_PANELS = ("Managers", "Servers", "Logs", "Services", "Nodes", "Gossip")
-TITLES = ("Faults and commands", "Expectations", "Checks", *TIME_PANELS)
+TIME_PANELS = ("Managers", "Servers", "Services", "Nodes", "Gossip")
+TITLES = ("Faults and commands", "Expectations", "Checks", *TIME_PANELS, "Logs")
 
 
 def texts(figure: Figure) -> list[tuple[str, Bbox]]:
@@ -46,13 +46,17 @@ def cut_off(boxes: list[tuple[str, Bbox]], figure: Figure) -> list[str]:
 
 
 def panels(figure: Figure) -> dict[str, Axes]:
-    """Return the panels that share the time axis, by the first words of their titles."""
+    """Return the panels that share the time axis, and the logs, by the first words of their titles."""
     found = {}
     for axes in figure.axes:
         bold = [text.get_text().split(":")[0] for text in axes.texts if text.get_weight() == "bold"]
-        if bold and bold[-1] in TITLES:
-            found[bold[-1]] = axes
+        if title := next((text for text in reversed(bold) if text in TITLES), None):
+            found[title] = axes
     return found
+
+
+def time_panels(figure: Figure) -> dict[str, Axes]:
+    return {title: axes for title, axes in panels(figure).items() if title != "Logs"}
 
 
 def words(axes: Axes) -> list[str]:
@@ -61,7 +65,7 @@ def words(axes: Axes) -> list[str]:
 
 def marks(figure: Figure, label: str, end: float) -> list[float]:
     """Return the times of the rows' markers or box edges with this label. They are read off the figure's time axis."""
-    found = panels(figure)
+    found = time_panels(figure)
     rows, lowest = found.get("Expectations") or found["Checks"], list(found.values())[-1]
     xs = [x for line in rows.lines if line.get_label() == label for x in line.get_xdata()]
     boxes = [path.vertices for each in rows.collections if each.get_label() == label for path in each.get_paths()]

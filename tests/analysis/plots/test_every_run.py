@@ -61,7 +61,7 @@ def test_figure_fits_on_a_page(story: Callable[[], Trace]) -> None:
 
     assert figure.get_figwidth() < 10
     assert figure.get_figheight() < 16
-    assert len(svg(figure)) < 720_000
+    assert len(svg(figure)) < 820_000
 
 
 @pytest.mark.parametrize("name", PANELS)
@@ -77,7 +77,7 @@ def test_panel_can_be_drawn_alone(story: Callable[[], Trace], name: str) -> None
 
 
 @pytest.mark.parametrize(
-    "name", [name for name in PANELS if name not in ("topology", "stages", "gossip")]
+    "name", [name for name in PANELS if name not in ("topology", "stages", "gossip", "logs")]
 )  # other axes
 def test_panel_can_be_drawn_into_existing_axes(name: str) -> None:
     figure = Figure(figsize=(5, 3))

@@ -20,7 +20,7 @@ from swarmsim.analysis.web.html import page
 from swarmsim.trace.reader import read_trace
 from tests.laws import runbooks
 from tests.support import nightly
-from .drawn import TIME_PANELS, cut_off, marks, overlaps, panels, texts, words
+from .drawn import TIME_PANELS, cut_off, marks, overlaps, panels, texts, time_panels, words
 
 SHIPPED = sorted(path for path in (Path(__file__).parents[3] / "scenarios").rglob("*.yaml"))
 RAFT = {"rules": "paper", "tick": "clock", "election": "150ms..300ms", "heartbeat": "50ms"}
@@ -120,7 +120,7 @@ def test_the_axis_breaks_after_the_last_change_and_later_verdicts_are_marked_aft
     timeline, expect = [{"at": "1s", "crash": "leader", "for": "1s"}], [{"node": "m1", "caught_up": True, "at": "end"}]
     result = run(cluster=SERVERS, timeline=timeline, expect=expect)
 
-    lowest = panels(result.plot())["Logs"]
+    lowest = panels(result.plot())["Servers"]
 
     assert 2 < lowest.get_xlim()[1] < 3
     assert any("302 s" in text for text in words(lowest))
@@ -212,7 +212,7 @@ def test_the_page_and_a_saved_trace_have_the_rows_of_the_figure() -> None:
 
 def last_drawn_change(figure: Figure, end: float) -> float:
     """Return the latest time before the right edge at which a shape of a panel has a corner, or a mark stands."""
-    found = panels(figure)
+    found = time_panels(figure)
     latest = 0.0
     for title, axes in found.items():
         if title in ("Expectations", "Checks"):
@@ -229,7 +229,7 @@ def last_drawn_change(figure: Figure, end: float) -> float:
 
 def check_figure(result: swarmsim.Result) -> None:
     figure, end = result.plot(), result.ended_at / 1e6
-    boxes, found = texts(figure), panels(figure)
+    boxes, found = texts(figure), time_panels(figure)
     assert not overlaps(boxes)
     assert not cut_off(boxes, figure)
     if is_long(result.history):

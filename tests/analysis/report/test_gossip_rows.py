@@ -122,7 +122,7 @@ def test_figure_has_the_logs_if_the_file_asks_about_caught_up_or_a_write_is_lost
     asks = [{"node": "m2", "caught_up": True, "at": "end"}]
 
     assert "Logs" in texts(run(CRASH, managers=3, expect=asks))
-    assert ": not applied" in texts(run(cut, write, managers=3, services=APP))
+    assert "Logs" in texts(run(cut, write, managers=3, services=APP))
     assert "Logs" not in texts(run({"at": "10s", "crash": "m1"}, managers=3, services=APP))
 
 

@@ -22,7 +22,7 @@ from swarmsim.machine import Outbox
 from swarmsim.swarm.raft.membership import ConfChange, ConfChangeError, ConfChangeType, ConfChangeV2
 from swarmsim.swarm.raft.messages import NONE, Compacted, Entry, EntryType, Snapshot
 from swarmsim.swarm.store.actions import Action, Change, Proposal
-from swarmsim.trace.events import EntriesApplied, MembershipChanged, SnapshotInstalled, TicksDiffer
+from swarmsim.trace.events import EntriesApplied, LogCompacted, MembershipChanged, SnapshotInstalled, TicksDiffer
 from .role_events import RoleEventsLayer
 from .storage import Keys
 
@@ -34,6 +34,17 @@ def proposed_values(entries: Iterable[Entry]) -> tuple[tuple[int, str], ...]:
         if type(entry.data) is str:
             values.append((entry.index, entry.data))
     return tuple(values)
+
+
+def entry_kinds(entries: Iterable[Entry]) -> tuple[tuple[int, str], ...]:
+    """Return the index and the kind of each entry that holds no command."""
+    kinds = []
+    for entry in entries:
+        if entry.type is not EntryType.NORMAL:
+            kinds.append((entry.index, "members"))
+        elif entry.data is None:
+            kinds.append((entry.index, "empty"))
+    return tuple(kinds)
 
 
 class ApplyingLayer(RoleEventsLayer):
@@ -137,6 +148,9 @@ class ApplyingLayer(RoleEventsLayer):
         keep_from = applied - settings.log_entries_for_slow_followers
         if keep_from >= self.raw.log.first_index:
             self.raw.compact(keep_from)
+            cause = out.cause
+            out.emit(LogCompacted(self.node, keep_from))
+            out.cause = cause
         out.save(self.storage.save_snapshot(snapshot, 0 if ends_rotation else settings.keep_old_snapshots))
         if ends_rotation:
             self._finish_key_rotation(out)

@@ -31,7 +31,7 @@ from swarmsim.swarm.raft.membership import ConfChange
 from swarmsim.swarm.raft.messages import NONE, Propose, RaftError, RequestVote
 from swarmsim.swarm.store.actions import Proposal
 from swarmsim.trace.events import LogRepaired, RaftRestarted, SnapshotBroken
-from .applying import proposed_values
+from .applying import entry_kinds, proposed_values
 from .experiments import EXPERIMENT_REQUESTS
 from .formation import initial_snapshot
 from .ready import ReadyLoop
@@ -70,9 +70,10 @@ class RaftNode(ReadyLoop):
         # A snapshot is always committed, even if a crash prevented the commit index from being written after it.
         commit = max(hard_state.commit_index, recovered.snapshot.index if recovered.snapshot is not None else 0)
         event = RaftRestarted(self.node, hard_state.current_term, voted_host, commit, log.last_index, log.last_term())
-        values = proposed_values(log.slice(log.first_index, log.last_index + 1))
+        entries = log.slice(log.first_index, log.last_index + 1)
+        values, kinds = proposed_values(entries), entry_kinds(entries)
         given_terms = self.spec.raft.logs.get(self.node, ()) if self.formed else ()
-        out.emit(event._replace(first_index=log.first_index, values=values, given_terms=given_terms))
+        out.emit(event._replace(first_index=log.first_index, values=values, given_terms=given_terms, kinds=kinds))
         # Start the ticker at a random phase.
         out.set_timer("tick", 1 + int(out.rng.random() * self.tick))
         if self.formed is not None:

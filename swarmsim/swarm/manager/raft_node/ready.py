@@ -17,7 +17,7 @@ from swarmsim.machine import DATAGRAM, SECOND, Address, DiskFull, Micros, Outbox
 from swarmsim.swarm.raft.messages import NONE, EntryType, InstallSnapshot, RequestVoteResponse, Snapshot
 from swarmsim.swarm.raft.state import FOLLOWER, LEADER, Refusal
 from swarmsim.trace.events import EntriesAppended, LeaderUnknown, StoreWedged, VoteGranted, VoteRefused
-from .applying import proposed_values
+from .applying import entry_kinds, proposed_values
 from .experiments import ExperimentsLayer
 
 _REFUSALS = {
@@ -120,8 +120,8 @@ class ReadyLoop(ExperimentsLayer):
     def _record_entries(self, ready: Any, out: Outbox) -> None:
         if ready.entries:
             terms = tuple([entry.term for entry in ready.entries])
-            values = proposed_values(ready.entries)
-            out.emit(EntriesAppended(self.node, self.raw.current_term, ready.entries[0].index, terms, values))
+            values, kinds = proposed_values(ready.entries), entry_kinds(ready.entries)
+            out.emit(EntriesAppended(self.node, self.raw.current_term, ready.entries[0].index, terms, values, kinds))
 
     def _record_vote(self, term: int, candidate: int, out: Outbox) -> None:
         if (term, candidate) != self._last_traced_vote:
