@@ -4,7 +4,7 @@ cluster:
   managers: [s1, s2, s3, s4, s5]
   probes: exact
   network: {latency: 10ms}
-  raft: {rules: textbook, membership: appended, spare: [s4, s5]}
+  raft: {rules: textbook, spare: [s4, s5]}
 duration: 800ms
 expect:
   - {leader: any}

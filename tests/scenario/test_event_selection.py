@@ -82,7 +82,7 @@ SWARM: Data = {
     "duration": "90s",
 }
 RAFT: Data = {
-    "cluster": {"managers": 5, "raft": {"rules": "textbook", "spare": ["m4", "m5"]}},
+    "cluster": {"managers": 5, "raft": {"rules": "textbook", "spare": ["m4", "m5"], "membership": "applied"}},
     "timeline": [
         {"at": "1s", "change_members": "leader", "add": "m4"},
         {"at": "2s", "propose": "m1", "value": "x=1"},
@@ -92,7 +92,7 @@ RAFT: Data = {
 }
 
 
-APPENDED = {"managers": 5, "raft": {"rules": "textbook", "spare": ["m4", "m5"], "membership": "appended"}}
+APPENDED = {"managers": 5, "raft": {"rules": "textbook", "spare": ["m4", "m5"]}}
 
 
 class Decline(Placement):

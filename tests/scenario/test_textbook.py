@@ -11,9 +11,11 @@ import swarmsim
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.loader import Scenario
 from swarmsim.tools.play.playground import UNELECTED_RAFT
+from swarmsim.trace.events import MembershipChanged
 
 TIMERS = {"tick": "clock", "election": "150ms..300ms", "heartbeat": "50ms", "fsync": "0s"}
 RAFT = {"rules": "paper", "check_quorum": False, "transport": "datagrams", "start": "empty", **TIMERS}
+RAFT |= {"membership": "appended"}
 WRITTEN_OUT = {"managers": 5, "only": "raft", "probes": "exact", "network": {"latency": "10ms..15ms"}, "raft": RAFT}
 
 
@@ -36,6 +38,14 @@ def test_the_first_value_gets_index_1_in_term_1() -> None:
     cluster.propose("m1", value="x=1")
     cluster.run_for("1s")
     assert [(entry.index, entry.term) for entry in cluster.log("m2")] == [(1, 1)]
+
+
+@pytest.mark.parametrize(("keys", "is_committed"), [({}, False), ({"membership": "applied"}, True)])
+def test_adding_a_fourth_member_needs_three_of_four(keys: dict[str, str], is_committed: bool) -> None:
+    scenario = textbook({"rules": "textbook", "spare": ["m4", "m5"], **keys}).but(
+        timeline=[{"at": "1s", "crash": ["m3", "m4"]}, {"at": "2s", "change_members": "m1", "add": "m4"}], duration="3s"
+    )
+    assert any(swarmsim.run(scenario).trace.of(MembershipChanged)) is is_committed
 
 
 def test_other_keys_override_only_their_own_default() -> None:

@@ -171,6 +171,7 @@ TEXTBOOK: Mapping[str, Any] = {
         "transport": "datagrams",
         "fsync": "0s",
         "start": "empty",
+        "membership": "appended",
     },
 }
 

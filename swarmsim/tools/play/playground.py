@@ -16,9 +16,8 @@ It adds these operations to `session.Session`:
                                         files that it `reads`; with `copy`, it carries the `own_files` instead
     continue_test                       after `stepwise`, do one run, and return the `runs_left` or else the test
 
-The Raft example is textbook Raft, like the Raft lessons, so the first term and index are 1. It also sets
-`membership: appended`, so a configuration applies once it is in the log. m1 is its first leader, whereas
-`swarmsim play --raft` starts before the first election.
+The Raft example is textbook Raft, like the Raft lessons, so the first term and index are 1. m1 is its first leader,
+whereas `swarmsim play --raft` starts before the first election.
 """
 
 from __future__ import annotations
@@ -51,7 +50,7 @@ _REPLACED = "Replaced variables: "
 MODULES = ("storage.js", "progress.js", "links.js", "nodes.js", "opening.js", "saving.js", "playground.js")
 _CLUSTER = {"managers": 5, "probes": "exact"}
 #: The Raft example, which starts and changes its members as the lessons do.
-PAPER_RAFT = {"cluster": {**_CLUSTER, "raft": {"rules": "textbook", "membership": "appended"}}}
+PAPER_RAFT = {"cluster": {**_CLUSTER, "raft": {"rules": "textbook"}}}
 #: `swarmsim play --raft`, which starts as the first lesson does.
 UNELECTED_RAFT = {"cluster": {**_CLUSTER, "raft": {"rules": "textbook", "elected": False}}}
 
