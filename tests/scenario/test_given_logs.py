@@ -48,6 +48,11 @@ def test_expectations_see_the_given_values(condition: dict[str, Any], holds: boo
     assert run(LOGS, condition).passed is holds
 
 
+def test_the_history_has_every_given_term_from_the_start() -> None:
+    logs = run(LOGS).history.logs.logs
+    assert {name: [span.term for span in sorted(log.spans) if not span.start] for name, log in logs.items()} == LOGS
+
+
 def test_a_given_log_survives_a_crash() -> None:
     kept = {"node": "m2", "log": ["i1t1", "i2t1", "i3t2", "i4t2"], "at": "50ms"}
     assert run(LOGS, kept, timeline=[{"at": "1ms", "crash": "m2", "for": "10ms"}]).passed

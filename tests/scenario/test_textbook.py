@@ -48,6 +48,12 @@ def test_adding_a_fourth_member_needs_three_of_four(keys: dict[str, str], is_com
     assert any(swarmsim.run(scenario).trace.of(MembershipChanged)) is is_committed
 
 
+def test_heal_all_restarts_a_crashed_server_as_the_readme_says() -> None:
+    timeline = [{"at": "1s", "crash": "m5"}, {"at": "2s", "partition": "m2"}, {"at": "3s", "heal": "all"}]
+    assert swarmsim.run(textbook().but(timeline=timeline, expect=[{"node": "m5", "role": "follower"}])).passed
+    assert "`heal: all` ends every fault" in (Path(__file__).parents[2] / "README.md").read_text(encoding="utf-8")
+
+
 def test_other_keys_override_only_their_own_default() -> None:
     short = textbook({"rules": "textbook", "heartbeat": "20ms"}, network={"loss": "1%"})
     changes = {"raft": {"heartbeat": "20ms"}, "network": {"loss": "1%"}}

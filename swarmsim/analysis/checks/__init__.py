@@ -42,7 +42,7 @@ from dataclasses import replace
 from typing import Any, Protocol
 
 from swarmsim.api.values import Micros
-from swarmsim.scenario.language.properties import CHECK_NAMES
+from swarmsim.scenario.language.properties import CHECK_NAMES, check_of
 from swarmsim.trace.recorder import Recorded, Trace
 from ..history import History
 from .applications import Applications, FailingContainers
@@ -70,6 +70,7 @@ from .verdict import (
     State,
     Verdict,
     merge_handlers,
+    verdict_from_violations,
 )
 from .violation import Violation, violation
 
@@ -165,10 +166,11 @@ def _verdicts(
             if all(problem.service in waived_for for problem in check_verdicts[Applications.name].violations):
                 expected_to_fail.add(e.expected)
         elif e.subject == "violates":
-            assert e.expected in check_verdicts, f"`{e.text}` names the unknown check {e.expected}"
-            verdict = check_verdicts[str(e.expected)]
-            verdicts.append(replace(_judge_violates(e, verdict), violates=verdict.name))
-            expected_to_fail.add(e.expected)
+            check = check_of(str(e.expected))
+            assert check in check_verdicts, f"`{e.text}` names the unknown check {e.expected}"
+            verdicts.append(replace(_judge_violates(e, check_verdicts[check]), violates=str(e.expected)))
+            if verdicts[-1].passed:
+                expected_to_fail.add(check)
         elif e.subject != "convergence":
             verdicts.append(evaluate(e, history, end))
 
@@ -208,14 +210,17 @@ def _make_checks(
 
 
 def _judge_violates(e: BoundExpectation, verdict: Verdict) -> Verdict:
-    """Judge a `violates` expectation, which passes if the named check failed."""
+    """Judge a `violates` expectation, which passes if the check failed, and in the named property if there is one."""
+    kind = "check" if e.expected == verdict.name else "property"
+    if kind == "property":
+        verdict = verdict_from_violations(str(e.expected), [v for v in verdict.violations if v.variant == e.expected])
     if verdict.state is FAIL:
-        sentence = f"the check `{verdict.name}` was violated, as expected"
+        sentence = f"the {kind} `{verdict.name}` was violated, as expected"
         return Verdict(e.text, PASS, verdict.seen, e.line, sentence=sentence)
     if verdict.state is PASS:
         message = "it was not violated" if verdict.seen == NOTHING_SEEN else f"it passed: {verdict.seen}"
         problem = violation("expected-violation-missing", "{wanted}: {seen}", wanted=e.text, seen=message)
-        explanation = Explanation(f"expected the check `{verdict.name}` to fail, but it passed")
+        explanation = Explanation(f"expected the {kind} `{verdict.name}` to fail, but it passed")
         return Verdict(e.text, FAIL, message, e.line, violations=(problem,), explanation=explanation)
     return Verdict(e.text, UNKNOWN, verdict.seen, e.line)
 

@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
+from swarmsim.scenario.language.properties import check_of
 from swarmsim.text import strip_error, with_short_digests
 from ..history import History
 from ..history.step_function import Period
@@ -95,7 +96,7 @@ def _expectation_row(verdict: Verdict, e: BoundExpectation, history: History) ->
 
 def _check_row(verdict: Verdict, verdicts: Sequence[Verdict], history: History) -> VerdictRow:
     """Return the row of a check, or of the expectation that it fails, with the first violation of each property."""
-    check = next((other for other in verdicts if other.name == verdict.violates), verdict)
+    check = next((other for other in verdicts if other.name == check_of(verdict.violates)), verdict)
     first = {broken.property: broken.at for broken in reversed(check.broken)}
     gaps = sorted(Gap(at, at, name) for name, at in first.items())
     if check.state is PASS and not verdict.violates:

@@ -119,7 +119,7 @@ class Verdict:
     undisturbed: bool = field(default=False, repr=False)
     #: For a PASS: what it leaves out, such as unreachable replicas or a leader that cannot commit. `seen` includes it.
     caveat: str = field(default="", repr=False)
-    violates: str = field(default="", repr=False)  # for a `violates` expectation: the check that must fail
+    violates: str = field(default="", repr=False)  # for a `violates` expectation: the check or property that must fail
     caveat_kind: str = field(default="", repr=False)  # see `caveats`
     #: Set for a failed expectation, and for a check that has a better headline than `seen`.
     explanation: Explanation | None = field(default=None, repr=False)

@@ -17,6 +17,7 @@ from typing import Any, TypeVar
 
 from swarmsim.api.states import NodeRole
 from swarmsim.errors import NO_DAEMON
+from swarmsim.scenario.language.properties import check_of
 from swarmsim.trace import events as ev
 from swarmsim.trace.partitions import FaultyLinks
 from swarmsim.trace.recorder import Recorded, Trace
@@ -316,7 +317,7 @@ def _verdicts_data(verdicts: Sequence[Verdict]) -> list[Json]:
             "deadline": v.deadline,
             "deadline_label": v.deadline_label,
             "broken": [[violation.at, violation.text] for violation in v.broken[:MAX_VIOLATIONS]],
-            "of_violation": bool(v.violates) or any(other.violates == v.name for other in verdicts),
+            "of_violation": bool(v.violates) or any(check_of(other.violates) == v.name for other in verdicts),
             "link": links.get(v.seen, "" if v.at is None else f"#t={v.at / 1e6:.6f}"),
             "more": [[text, links.get(text, "")] for text in v.details],
         }

@@ -228,6 +228,22 @@ RAFT_ROLES = ("leader", "follower", "candidate")
 PLACED_KEYS = ("running", "serving")
 PER_NODE = "node"
 
+#: The properties of the check `raft safety`, which `violates` can name. The first five are Figure 3 of the Raft paper.
+RAFT_PROPERTIES = (
+    "election safety", "leader append-only", "log matching", "leader completeness", "state machine safety",
+    "terms never go back", "a vote survives a crash", "committed is durable", "what is durable survives a crash",
+    "a leader has a majority", "one vote a term", "voted for a log that is behind", "a log has no gaps",
+    "terms in a log only grow", "a log is cut where entries differ", "a leader has every entry of its term",
+    "entries are applied in order", "committed is on a majority", "a leader commits by entries of its own term",
+    "members change one at a time", "linearizable reads",
+)  # fmt: skip
+
+
+def check_of(violated: str) -> str:
+    """Return the name of the check that a value of `violates` is about."""
+    return "raft safety" if violated in RAFT_PROPERTIES else violated
+
+
 #: The built-in checks, which `violates` can name.
 CHECK_NAMES = (
     "convergence",

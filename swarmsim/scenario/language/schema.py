@@ -34,7 +34,7 @@ from ..faults.loss import parse_percentage
 from ..steps.base import ErrorText, Step, Text
 from ..steps.label import Labels
 from . import time_refs
-from .properties import PROPERTIES
+from .properties import PROPERTIES, RAFT_PROPERTIES
 from .selectors import RelativeCount
 from .time_refs import TimeRef
 from .vocabulary import VERBS
@@ -329,7 +329,8 @@ class ConvergenceExpectation(ScenarioModel):
 
 class ViolatesExpectation(ScenarioModel):
     violates: str = Field(
-        description="A check that must fail, which then counts as PASS. Use it for a known bug or a disabled rule."
+        description="A check that must fail, which then counts as PASS. Use it for a known bug or a disabled rule. "
+        f"It can also be one property of `raft safety`: {', '.join(f'`{name}`' for name in RAFT_PROPERTIES)}."
     )
 
 

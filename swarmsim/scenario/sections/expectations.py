@@ -19,7 +19,7 @@ from ..language.event_fields import KINDS
 from ..language.expectation import format_spec_field
 from ..language.hints import intended_word, likely_keys
 from ..language.problems import ProblemCollector, allowed_keys
-from ..language.properties import CHECK_NAMES, PLACED_KEYS, PROPERTIES, RECOVERY_KEYS, SUBJECTLESS_KEYS
+from ..language.properties import CHECK_NAMES, PLACED_KEYS, PROPERTIES, RAFT_PROPERTIES, RECOVERY_KEYS, SUBJECTLESS_KEYS
 from ..language.resolved import EventCondition, Expectation
 from ..language.schema import SUBJECTS, AllServices, EventExpectation, TimingKeys, format_counts
 from ..language.selectors import KnownNames
@@ -448,8 +448,9 @@ def _expected_target(model: Any, subject: str, known: KnownNames, path: KeyPath,
             return None
     if subject in ("node", "leader"):
         return problems.check_key(path, selectors.parse_expected_nodes, value, known)
-    if subject == "violates" and value not in CHECK_NAMES:
-        hint = suggest(str(value), CHECK_NAMES, f"the checks are {format_names(CHECK_NAMES)}")
+    if subject == "violates" and value not in (names := (*CHECK_NAMES, *RAFT_PROPERTIES)):
+        choices = f"the checks are {format_names(CHECK_NAMES)}, or name a property such as leader completeness"
+        hint = suggest(str(value), names, choices)
         problems.add(path, f"`violates`: unknown check `{value}`; {hint}")
     return None
 

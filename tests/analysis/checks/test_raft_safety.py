@@ -603,6 +603,14 @@ def test_first_violation_is_reported_and_a_few_more_are_kept() -> None:
     assert len(verdict.details) == MAX_VIOLATIONS - 1
 
 
+def test_the_first_violation_of_each_property_is_kept_however_late() -> None:
+    votes = [VoteGranted("m3", 3, f"m{i}") for i in range(50)]
+
+    verdict = judged(*formed(), *votes, VoteGranted("m3", 2, "m1"))
+
+    assert "terms never go back" in [broken.property for broken in verdict.broken[MAX_VIOLATIONS:]]
+
+
 # ---- wiped disks ----
 def test_member_whose_log_was_wiped_may_restart_empty() -> None:
     """A wipe breaks Raft's assumptions rather than its rules. The member starts over under its old name."""

@@ -30,12 +30,13 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros
+from swarmsim.scenario.language.properties import RAFT_PROPERTIES
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..verdict import Handlers, Verdict, event_violation, verdict_from_violations
 from ..violation import Violation
 
-#: The number of violations that are kept. The first one is usually the root cause.
+#: The number of violations that are kept, besides the first of each property. The first one is usually the root cause.
 MAX_VIOLATIONS = 10
 
 
@@ -229,7 +230,8 @@ class RaftSafety:
         return verdict_from_violations(self.name, self.violations)
 
     def _report(self, recorded: Recorded, rule: str, text: str) -> None:
-        if len(self.violations) < MAX_VIOLATIONS:
+        assert rule in RAFT_PROPERTIES, f"scenario/language/properties.py must list `{rule}`"
+        if len(self.violations) < MAX_VIOLATIONS or all(known.variant != rule for known in self.violations):
             self.violations.append(event_violation(self.name, recorded.at, recorded.seq, text, rule))
 
     # -- members --

@@ -3,7 +3,8 @@
 An *episode* is a fault or a command with the rows that follow it. One is folded if an earlier episode had the same
 verb, and all its kinds of rows have been shown. If the timeline is still too long, only its start, its end and the rows
 around the *focus* are kept. The focus is the time of the first failure, or else of the worst outage. An entry that
-the user wrote is never folded, unless it is repeated or part of a runbook.
+the user wrote is never folded, unless it is repeated or part of a runbook. Neither is the first violation of a
+property, nor a new leader, unless there are more of them than both `MAX_KEPT_LEADERS` and the rows of such entries.
 """
 
 from __future__ import annotations
@@ -22,6 +23,8 @@ from .notes import FaultNote, MissedDeadline, NotFired, StepNote
 
 #: A timeline with at most this many rows keeps its repetitions.
 MAX_ROWS_WITH_REPETITIONS = 35
+#: More new leaders than this are repetitions, as in a year of failures.
+MAX_KEPT_LEADERS = 20
 
 _OF_ENTRIES = (ev.FaultStarted, ev.FaultEnded, ev.StepSent, ev.ClientStarted, ev.EntryNotFired, ev.MomentReached)
 
@@ -33,7 +36,7 @@ def shown_rows(
 ) -> set[int]:
     """Return the positions of the rows to show. With the lines for folds, they take at most `room` lines.
 
-    The rows of the entries whose labels are in `written` are always shown, even if that takes more room.
+    The rows of the entries whose labels are in `written`, violations and new leaders may take more room.
     """
 
     def size(positions: Collection[int]) -> int:
@@ -41,10 +44,14 @@ def shown_rows(
 
     kept = {i for i, row in enumerate(rows) if _entry(row) in written}
     room = max(room, 2 * size(kept))  # the swarm's answers get as much room as the entries
+    leaders = {i for i, row in enumerate(rows) if any(part.kind is ev.BecameLeader for part in (row, *row.between))}
+    if len(leaders) <= max(MAX_KEPT_LEADERS, len(kept)):
+        kept |= leaders
+    kept |= {i for i, row in enumerate(rows) if row.kind is Broken}
     shown = _without_repetitions(rows, focus) if len(rows) > MAX_ROWS_WITH_REPETITIONS else list(range(len(rows)))
     # The rows from the focus on tell the story. A few before it, and the first and the last, give the setting.
     middle = bisect_left(shown, focus, key=lambda i: rows[i].at)
-    failures = [i for i in shown if rows[i].kind in (Broken, MissedDeadline)]
+    failures = [i for i in shown if rows[i].kind is MissedDeadline]
     wanted = [*shown[:1], *shown[-1:], *failures, *shown[max(0, middle - 1) :][:6]]
     wanted += [*shown[:3], *shown[-3:], *shown[middle:], *reversed(shown[:middle])]
     if size(kept.union(shown)) <= room:
