@@ -61,7 +61,7 @@ _FIELDS = {
     "run_time saved signalled_at silent start_time stop_grace takes timeout timer until update_delay wait within",
     Holds.MESSAGE: "changes detail error explanation lost message reason refused request text why",
     Holds.VALUE: "values ReadAsked.request ReadAnswered.request ContainerExited.why PullDenied.why",
-    Holds.INTERNAL: "id replacement session task template",
+    Holds.INTERNAL: "id replacement session task template given_terms",
 }
 _HOLDS = {key: kind for kind, keys in _FIELDS.items() for key in keys.split()}
 
