@@ -193,7 +193,7 @@ _EVENTS_BY_ACTOR: dict[str, tuple[type, ...]] = {
     "Raft": (
         *(ev.BecameCandidate, ev.BecameLeader, ev.SteppedDown, ev.LeaderUnknown, ev.TicksDiffer, ev.ConnectionDelayed),
         *(ev.EntriesAppended, ev.EntriesApplied, ev.SnapshotInstalled, ev.LogRepaired, ev.SnapshotBroken),
-        *(ev.MembershipChanged, ev.NewClusterForced, ev.StoreWedged),
+        *(ev.MembershipChanged, ev.NewClusterForced, ev.StoreWedged, ev.VoteRefused),
     ),
     "gossip": (
         *(ev.PeerSuspected, ev.PeerDeclaredDead, ev.AccusationRefuted, ev.ProbeRescued),
