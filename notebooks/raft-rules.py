@@ -28,7 +28,7 @@
 # %%
 import swarmsim
 from swarmsim.analysis import plots
-from swarmsim.trace.events import BecameLeader, EntriesAppended, EntriesApplied, HostCrashed, HostStarted, RaftRestarted
+from swarmsim.trace.events import BecameLeader
 
 
 def show(rule: str) -> swarmsim.Result:
@@ -91,72 +91,33 @@ print(first_violation(swarmsim.run("persist-vote", seed=1)))
 # ## Figure 8
 #
 # The subtlest rule in the paper is that a leader may commit an entry by counting replicas **only if the entry is from
-# its own term**. Figure 8 shows why. The scenario `commit-own-term` disables the rule and follows the paper's steps:
+# its own term**. Figure 8 shows why. The scenario `figure-8` disables the rule and follows the paper's steps:
 #
-# * (a) `s1` leads in term 2. Its entry at index 2 reaches only `s2`, and then `s1` crashes.
+# * (a) `s1` led in term 2. Its entry at index 2 has reached only `s2`. The scenario starts from these logs.
 # * (b) `s5` is elected for term 3. It writes another entry at index 2, which reaches nobody, and crashes.
-# * (c) `s1` restarts, is elected for term 4, and copies its old entry to `s3` and `s4`.
-# * (d) `s1` crashes again. `s5` restarts and asks for votes.
+# * (c) `s1` is elected for term 4, and copies its old entry to `s3`.
+# * (d) `s1` crashes. `s5` restarts and asks for votes.
 #
-# **Predict:** after (c), four of the five servers have the entry of `s1`. Is it safe to commit? Can `s5` be elected in
+# **Predict:** after (c), three of the five servers have the entry of `s1`. Is it safe to commit? Can `s5` be elected in
 # (d), and with whose votes?
 
 # %%
-scenario = swarmsim.load("commit-own-term")
+scenario = swarmsim.load("figure-8")
 result = swarmsim.run(scenario, seed=1)
+plots.logs(result, at=["0s", "1s", "2s", "end"])  # steps (a) to (d)
 
-# Step (e) is the paper's alternative to (d). The rule is enabled, and s1 replicates a new entry before it crashes.
-# That needs the timeline without the partition that silences s1 at the end of (c).
-timeline = [entry for entry in scenario.data["timeline"] if entry["at"] != "2770ms"]
-timeline.append({"at": "3s", "propose": "s1", "value": "c"})
+# %% [markdown]
+# In (c), `s1` committed the entry at index 2. But `s5` had a different entry at that index, from a later term. The
+# second half of RequestVote rule 2 compares *terms* first, so in (d) `s2`, `s3` and `s4` voted for `s5`, which then
+# overwrote the committed entry.
+#
+# Step (e) is the paper's alternative to (d). The rule is enabled, and `s1` replicates its entry of term 4 before it
+# crashes. That needs the timeline without the partition that silences `s1` in (c):
+
+# %%
+timeline = [entry for entry in scenario.data["timeline"] if entry.get("name") != "silence"]
 alternative = swarmsim.run(scenario.but(without=["empty-entry"], timeline=timeline, expect=None), seed=1)
-
-
-def state_at(result: swarmsim.Result, seconds: float):
-    """Replay the trace. Return each log as a list of terms, each commit index, and a label for each server."""
-    logs, commit, labels = {}, {}, {"s1": "leader"}  # s1 leads from the start
-    for recorded in result.trace:
-        if recorded.at > seconds * 1e6:
-            break
-        match recorded.event:
-            case RaftRestarted(node=node, last_term=term, commit=index) if node not in logs:
-                logs[node], commit[node] = [term], index  # every server starts with one entry
-            case EntriesAppended(node=node, first=first, terms=terms):
-                logs[node][first - 1 :] = terms
-            case EntriesApplied(node=node, first=first, terms=terms):
-                commit[node] = first + len(terms) - 1
-            case BecameLeader(node=node):
-                labels[node] = "leader"
-            case HostCrashed(node=node):
-                labels[node] = "off"
-            case HostStarted(node=node):
-                labels[node] = ""
-    return logs, commit, labels
-
-
-def draw_step(ax, result: swarmsim.Result, seconds: float) -> None:
-    """Draw a row for each server, and a box with the term for each entry."""
-    logs, commit, labels = state_at(result, seconds)
-    colors = {1: "white", 2: "#8FD3BF", 3: "#E6BCD3", 4: "#F7F1A0"}
-    for row, (node, log) in enumerate(logs.items()):
-        label = labels.get(node, "")
-        ax.text(
-            0.35, row, f"{node}\n{label}".strip(), ha="right", va="center", weight=700 if label == "leader" else 400
-        )
-        for index, term in enumerate(log, start=1):
-            border = 3 if index <= commit[node] else 0.7
-            ax.bar(index, 0.7, 0.85, row - 0.35, color=colors.get(term, "white"), edgecolor="black", linewidth=border)
-            ax.text(index, row, term, ha="center", va="center", size=13)
-    ax.set(xlim=(-0.7, 3.6), ylim=(len(logs) - 0.5, -0.5), xticks=[1, 2, 3], yticks=[], xlabel="index", frame_on=False)
-
-
-steps = [(result, 1.1), (result, 1.7), (result, 3.4), (result, 5.0), (alternative, 3.4)]
-figure = plots.Picture(figsize=(10, 3.6), layout="constrained")
-figure.suptitle("Each box is a log entry with its term. A thick border means that the server knows it is committed.")
-for ax, letter, (run, seconds) in zip(figure.subplots(1, 5), "abcde", steps, strict=True):
-    draw_step(ax, run, seconds)
-    ax.set_title(f"({letter}) {seconds} s" + (", with the rule" if run is alternative else ""), size=11)
-figure
+plots.logs(alternative, at=["1.4s", "2s", "end"])
 
 # %%
 for name, run in (("(d)", result), ("(e)", alternative)):
@@ -164,17 +125,13 @@ for name, run in (("(d)", result), ("(e)", alternative)):
     print(f"{name} elected: {', '.join(elected)}\n    violated: {first_violation(run) or 'nothing'}")
 
 # %% [markdown]
-# In (c), `s1` committed the entry at index 2. But `s5` had a different entry at that index, from a later term. The
-# second half of RequestVote rule 2 compares *terms* first, so in (d) `s2`, `s3` and `s4` voted for `s5`, which then
-# overwrote the committed entry.
-#
 # With the rule enabled, `s1` may not commit the old entry by counting replicas. In (e), the entry is committed together
 # with an entry from term 4, and once that entry is on a majority, `s5` can no longer win. This is why a new leader
 # starts its term with an empty entry. The scenario disables that rule too, because the empty entry would hide the
 # bug.
 #
-# If you compare this with the paper, note that a thick border marks the leader there. Also, `s1` reaches four servers
-# here instead of three, and writes its entry of term 4 only in (e). `show("commit-own-term")` prints every event.
+# If you compare this with the paper, note that a thick border marks the leader there. `show("figure-8")` prints the
+# timeline.
 #
 # ## Membership changes
 #

@@ -12,7 +12,6 @@ from typing import Any
 import jupytext
 import nbformat
 import pytest
-from matplotlib.axes import Axes
 from nbclient import NotebookClient
 from nbformat import NotebookNode
 from nbformat.v4 import new_code_cell
@@ -119,33 +118,30 @@ def variables_after(name: str, marker: str) -> dict[str, Any]:
     raise AssertionError(f"no cell of {name} contains {marker}")
 
 
-def drawn_rows(axes: Axes) -> list[str]:
-    """Return each row of a step of Figure 8 as text, such as `s1 leader [1] 2`. Brackets stand for a thick border."""
-    thick = {tuple(round(x) for x in box.get_center()) for box in axes.patches if box.get_linewidth() > 1}
-    rows: dict[float, list[str]] = {}
-    for text in sorted(axes.texts, key=lambda text: text.get_position()):
-        words = text.get_text().replace("\n", " ")
-        rows.setdefault(text.get_position()[1], []).append(f"[{words}]" if text.get_position() in thick else words)
-    return [" ".join(row) for row in rows.values()]
+def logs_at(result: Any, seconds: float) -> list[str]:
+    """Return each log as text, such as `[1] 2`. Brackets mark an entry that the server knows to be committed."""
+    at = seconds * 1e6
+    logs = (sorted(log.spans) for log in result.history.logs.logs.values())
+    held = ([span for span in spans if span.start <= at < span.until] for spans in logs)
+    return [" ".join(f"[{s.term}]" if s.applied and s.applied <= at else str(s.term) for s in row) for row in held]
 
 
-def test_figure_8_shows_the_logs_and_the_leader_of_each_step(capsys: pytest.CaptureFixture[str]) -> None:
-    figure = variables_after("raft-rules", "elected:")["figure"]
+def test_figure_8_has_the_logs_of_each_step_in_the_paper(capsys: pytest.CaptureFixture[str]) -> None:
+    variables = variables_after("raft-rules", "elected:")
+    result, alternative = variables["result"], variables["alternative"]
 
-    assert {axes.get_title()[:3]: drawn_rows(axes) for axes in figure.axes} == {
-        "(a)": ["s1 leader [1] 2", "s2 [1] 2", "s3 [1]", "s4 [1]", "s5 [1]"],
-        "(b)": ["s1 off [1] 2", "s2 [1] 2", "s3 [1]", "s4 [1]", "s5 leader [1] 3"],
-        "(c)": ["s1 leader [1] [2]", "s2 [1] 2", "s3 [1] 2", "s4 [1] 2", "s5 off [1] 3"],
-        "(d)": ["s1 off [1] [2]", "s2 [1] [3]", "s3 [1] [3]", "s4 [1] [3]", "s5 leader [1] [3]"],
-        "(e)": ["s1 leader [1] [2] [4]", "s2 [1] [2] [4]", "s3 [1] [2] [4]", "s4 [1] [2] [4]", "s5 off [1] 3"],
-    }
+    assert logs_at(result, 0) == ["1 2", "1 2", "1", "1", "1"]
+    assert logs_at(result, 1) == ["1 2", "1 2", "1", "1", "1 3"]
+    assert logs_at(result, 2) == ["[1] [2] 4", "1 2", "1 2", "1", "1 3"]
+    assert logs_at(result, 3.9) == ["[1] [2] 4", "[1] [3]", "[1] [3]", "[1] [3]", "[1] [3]"]
+    assert logs_at(alternative, 2) == ["[1] [2] [4]", "[1] [2] [4]", "[1] [2] [4]", "1", "1 3"]
     assert capsys.readouterr().out.endswith("(e) elected: s5 in term 3, s1 in term 4\n    violated: nothing\n")
 
 
 def test_figure_8_asks_for_a_prediction_before_it_shows_the_outcome() -> None:
     notebook = cells(committed(FOLDER / "raft-rules.py"))
 
-    kind, text = next((kind, text) for kind, text in notebook if "Figure 8" in text and "commit-own-term" in text)
+    kind, text = next((kind, text) for kind, text in notebook if "Figure 8" in text and "figure-8" in text)
 
     assert kind == "markdown"
     assert text.index("## Figure 8") < text.index("**Predict:**")

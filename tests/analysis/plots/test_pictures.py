@@ -46,7 +46,7 @@ def test_a_picture_is_small_and_a_page_shows_it(name: str) -> None:
     assert f"]({picture.relative_to(page.parent)})" in page.read_text(encoding="utf-8")
 
 
-@pytest.mark.parametrize("name", ["election.svg", "commit.svg"])
+@pytest.mark.parametrize("name", ["election.svg", "commit.svg", "figure-7.svg"])
 def test_documented_diagram_has_the_labels_that_its_command_draws(
     name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest
 ) -> None:
