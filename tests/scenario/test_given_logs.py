@@ -88,6 +88,10 @@ def test_impossible_logs_are_refused(settings: dict[str, Any], reason: str) -> N
         Scenario(cluster=settings)
 
 
+def test_the_first_leader_of_empty_logs_need_not_commit_anything() -> None:
+    assert run({"m1": []}, timeline=[CAMPAIGN, {"at": "2s", "propose": "m1"}], checks="all").passed
+
+
 def test_the_largest_logs_are_repaired_safely() -> None:
     assert run({"m1": [MAX_TERM] * MAX_ENTRIES, "m2": [1] * MAX_ENTRIES}).passed
 

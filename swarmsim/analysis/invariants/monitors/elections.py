@@ -197,7 +197,8 @@ class ElectionMonitor(RunMonitor):
         self.reach(TWO_LEADERS, when=self._leaders)
         self.reach(SECOND_TERM, when=e.node in self._led_until)
         self._leaders[e.node] = (e.term, recorded.at)
-        self._uncommitted[e.node] = None
+        if e.term > 1 or self._raft.start != "empty":  # otherwise it adds no empty entry, and has nothing to commit
+            self._uncommitted[e.node] = None
         self._candidates.clear()
         self._update_isolated(recorded.at)
 
