@@ -98,11 +98,11 @@ class Repair(NamedTuple):
     server: str
 
 
-def main_repairs(history: History, end: Micros, count: int) -> list[Repair]:
+def main_repairs(history: History, start: Micros, end: Micros, count: int) -> list[Repair]:
     """Return the first change of each of the `count` repairs that show most, in order of time."""
     groups: list[list[Repair]] = []
-    for repair in sorted((repair for repair in _repairs(history) if 0 < repair.at <= end), key=lambda r: r.at):
-        if not groups or repair.at - groups[-1][-1].at > SAME_REPAIR * end:
+    for repair in sorted((repair for repair in _repairs(history) if start < repair.at <= end), key=lambda r: r.at):
+        if not groups or repair.at - groups[-1][-1].at > SAME_REPAIR * (end - start):
             groups.append([])
         groups[-1].append(repair)
     return sorted((group[0] for group in sorted(groups, key=max)[-count:]), key=lambda repair: repair.at)

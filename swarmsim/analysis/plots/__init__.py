@@ -4,11 +4,12 @@
     axes = plots.lanes(trace)                                   # a single panel: the Raft roles
     axes = plots.replicas(result, ax=ax, end=60)                # into your own axes, up to 60 s
     axes = plots.topology(trace, at=30, port=7946)              # reachability between hosts; it has no time axis
+    figure = plots.logs(result, at=["0s", "crash", "end"])      # the Raft logs, on a slide
     figure = plots.messages(result, "raft", start=5, end=20)    # a sequence diagram; it repeats the run
 
 Each panel has its own file, which first prepares the data and then draws it. A panel function takes a `Result`, a
-`Cluster` or a trace, optional axes as `ax` or `axes` (by default it creates a figure), and the time in seconds at which
-the plot ends. To add a panel, write its file and list it in `FIGURES`.
+`Cluster` or a trace, optional axes as `ax` or `axes` (by default it creates a figure), and `start` and `end`, in
+seconds or as durations. To add a panel, write its file and list it in `FIGURES`.
 
 All figures follow these rules:
 

@@ -21,7 +21,7 @@ from . import style
 from .names import list_nodes, short_names
 from .steps import thin_out
 from .style import BLACK, BLUE, INK, SMALL, VERMILLION, YELLOW, LegendKey
-from .time_axis import draw_time_axis, plot_end
+from .time_axis import Time, axis_period, draw_time_axis, plot_period
 
 MAX_ROWS = 8
 ROW_HEIGHT = 0.19  # inches
@@ -133,8 +133,7 @@ def _count_active_faults(windows: Sequence[EntryWindow]) -> StepFunction[int]:
 
 def _draw_verticals(axes: Axes, times: list[Micros], color: str, dashes: tuple[int, int]) -> None:
     """Draw a vertical line at each time, skipping lines that would be too close together."""
-    end = round(axes.get_xlim()[1] * 1e6)
-    for at in thin_out(sorted(times), end, round(style.width_of(axes) * 8)):
+    for at in thin_out(sorted(times), axis_period(axes).length, round(style.width_of(axes) * 8)):
         axes.axvline(at / 1e6, color=color, linewidth=0.7, linestyle=(0, dashes), alpha=0.8, zorder=0.5)
 
 
@@ -210,23 +209,30 @@ def _row_count(placed: Sequence[PlacedLabel], left_out: int) -> int:
 def entries(
     trace: TraceSource,
     axes: Axes | None = None,
-    end: float | None = None,
+    end: Time | None = None,
     labels: bool = True,
     *,
     ax: Axes | None = None,
+    start: Time | None = None,
 ) -> Axes:
     """Plot faults and operator commands over time."""
     history = read(trace)
-    until = plot_end(history, end)
-    windows = entry_windows(history, until)
+    since, until = plot_period(history, start, end)
+    windows = [_seen_from(w, since) for w in entry_windows(history, until) if max(w.start, w.until or 0) >= since]
     axes = axes or ax
     width = style.AXIS_WIDTH if axes is None else style.width_of(axes)
-    axes = style.panel_axes(axes, max(ROW_HEIGHT, strip_height(windows, until, width)))
-    draw_strip(axes, windows, until)
-    draw_time_axis(axes, history, until, labels)
+    axes = style.panel_axes(axes, max(ROW_HEIGHT, strip_height(windows, until - since, width)))
+    draw_strip(axes, windows, until - since, since)
+    draw_time_axis(axes, history, until, labels, since)
     axes.grid(visible=labels)
     style.draw_header(axes, "Faults and commands", _legend_keys(windows))
     return axes
+
+
+def _seen_from(window: EntryWindow, since: Micros) -> EntryWindow:
+    """Return the part of a window from `since` on, with its times counted from there."""
+    until = None if window.until is None else window.until - since
+    return window._replace(start=max(0, window.start - since), until=until)
 
 
 def _legend_keys(windows: Sequence[EntryWindow]) -> list[LegendKey]:
@@ -235,8 +241,8 @@ def _legend_keys(windows: Sequence[EntryWindow]) -> list[LegendKey]:
     return lasting + [key for kind, key in MARKERS.items() if kind in instant_kinds]
 
 
-def draw_strip(axes: Axes, windows: Sequence[EntryWindow], end: Micros) -> None:
-    """Draw the bars, markers and labels, without a time axis."""
+def draw_strip(axes: Axes, windows: Sequence[EntryWindow], end: Micros, since: Micros = 0) -> None:
+    """Draw the bars, markers and labels, without a time axis. `end` and the windows count from `since`."""
     width = style.width_of(axes)
     placed, left_out = place_labels(windows, end, width)
     count = _row_count(placed, left_out)
@@ -244,20 +250,21 @@ def draw_strip(axes: Axes, windows: Sequence[EntryWindow], end: Micros) -> None:
     axes.set_yticks([])
     for side in ("left", "bottom"):
         axes.spines[side].set_visible(False)
-    axes.set_xlim(0, end / 1e6)
+    axes.set_xlim(since / 1e6, (since + end) / 1e6)
     for label in placed:
-        _draw_entry(axes, label, end / 1e6 / width)
+        _draw_entry(axes, label, end / 1e6 / width, since / 1e6)
     if left_out:
-        axes.text(0, count - 0.5, f"and {left_out} more, not shown", size=LABEL_SIZE, va="center", style="italic")
+        note = f"and {left_out} more, not shown"
+        axes.text(since / 1e6, count - 0.5, note, size=LABEL_SIZE, va="center", style="italic")
 
 
-def _draw_entry(axes: Axes, label: PlacedLabel, secs_per_inch: float) -> None:
+def _draw_entry(axes: Axes, label: PlacedLabel, secs_per_inch: float, origin: float) -> None:
     window, middle = label.window, label.row + 0.5
-    start = window.start / 1e6
+    start = origin + window.start / 1e6
     if window.until is not None:
-        bar = (start, max(window.until / 1e6 - start, 0.02 * secs_per_inch))
+        bar = (start, max(origin + window.until / 1e6 - start, 0.02 * secs_per_inch))
         axes.broken_barh([bar], (label.row + 0.08, 0.84), **style.patch_props(BARS[window.kind], 0.7))
     else:
         axes.plot([start], [middle], linestyle="", clip_on=False, zorder=3, **style.marker_props(MARKERS[window.kind]))
-    x = label.x * secs_per_inch
+    x = origin + label.x * secs_per_inch
     axes.text(x, middle, label.text, size=LABEL_SIZE, va="center", color=INK, weight=_weight(window))

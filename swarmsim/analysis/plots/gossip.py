@@ -11,14 +11,20 @@ from swarmsim.trace.events import EndpointLearned
 from ..history import TraceSource, read
 from . import style
 from .stages import find_task
-from .time_axis import plot_end
+from .time_axis import Time, plot_period
 
 HEIGHT = 2.0
 
 
 @style.styled
 def gossip(
-    trace: TraceSource, axes: Axes | None = None, end: float | None = None, task: str = "", *, ax: Axes | None = None
+    trace: TraceSource,
+    axes: Axes | None = None,
+    end: Time | None = None,
+    task: str = "",
+    *,
+    ax: Axes | None = None,
+    start: Time | None = None,
 ) -> Axes:
     """Plot how many nodes have learned the address of one task by gossip, over time.
 
@@ -27,9 +33,11 @@ def gossip(
     """
     history, axes = read(trace), style.panel_axes(axes or ax, HEIGHT)
     learned: dict[str, dict[str, Micros]] = {}  # by task and node
+    since, until = plot_period(history, start, end)
     for recorded in history.trace.of(EndpointLearned):
-        if recorded.at <= plot_end(history, end):
+        if recorded.at <= until:
             learned.setdefault(recorded.event.task, {}).setdefault(recorded.event.node, recorded.at)
+    learned = {id: times for id, times in learned.items() if min(times.values()) >= since}
     id = find_task(history, task) if task else next(reversed(learned), "")
     if task and not id:
         raise SwarmsimError(f"`task`: this run has no service or task `{task}`")

@@ -23,7 +23,7 @@ from .entries import EntryWindow, entry_windows, shade_faults
 from .names import short_names
 from .steps import thin_out
 from .style import BLUE, INK, OFF, ORANGE, SKY, SMALL, VERMILLION, LegendKey, Props
-from .time_axis import draw_time_axis, plot_end
+from .time_axis import Time, draw_time_axis, plot_period
 
 
 class BarShape(NamedTuple):
@@ -65,10 +65,10 @@ def raft_members(history: History) -> list[NodeHistory]:
     return [node for node in history.nodes.by_name.values() if any(node.role.values)]
 
 
-def role_periods(node: NodeHistory, end: Micros) -> list[RolePeriod]:
+def role_periods(node: NodeHistory, end: Micros, since: Micros = 0) -> list[RolePeriod]:
     """Split a node's history into one period for each bar. A candidate's repeated elections form one period."""
     periods: list[RolePeriod] = []
-    for start, until, (on, role, term) in joint_spans(0, end, node.on, node.role, node.term):
+    for start, until, (on, role, term) in joint_spans(since, end, node.on, node.role, node.term):
         bar_role = role if on else None
         if bar_role is RaftRole.NONE:
             continue
@@ -98,30 +98,31 @@ def lanes_height(managers: int) -> float:
 def lanes(
     trace: TraceSource,
     axes: Axes | None = None,
-    end: float | None = None,
+    end: Time | None = None,
     labels: bool = True,
     *,
     ax: Axes | None = None,
+    start: Time | None = None,
 ) -> Axes:
     """Plot each manager's Raft role and term over time, in one lane per manager."""
     history = read(trace)
-    until = plot_end(history, end)
+    since, until = plot_period(history, start, end)
     managers = raft_members(history)
     axes = style.panel_axes(axes or ax, lanes_height(len(managers)))
     windows, names = entry_windows(history, until), short_names(history)
-    draw_time_axis(axes, history, until, labels)
+    draw_time_axis(axes, history, until, labels, since)
     if not managers:
         style.draw_placeholder(axes, "no managers in this trace")
     shade_faults(axes, windows)
     if managers:
         style.set_up_rows(axes, [names.get(node.name, node.name) for node in managers])
     style.draw_row_lines(axes, len(managers))
-    bars = {node.name: role_periods(node, until) for node in managers}
-    pre_votes = group_pairs((r.event.node, r.at) for r in failed_pre_votes(history.trace) if r.at <= until)
+    bars = {node.name: role_periods(node, until, since) for node in managers}
+    pre_votes = group_pairs((r.event.node, r.at) for r in failed_pre_votes(history.trace) if since <= r.at <= until)
     for row, (name, lane) in enumerate(bars.items()):
-        _draw_lane(axes, row, lane, until)
+        _draw_lane(axes, row, lane, until - since)
         draw_link_faults(axes, row, name, windows)
-        if times := thin_out(pre_votes.get(name, ()), until, round(style.width_of(axes) * 12)):
+        if times := thin_out(pre_votes.get(name, ()), until - since, round(style.width_of(axes) * 12)):
             props = style.marker_props(PRE_VOTE_KEY) | {"zorder": 3, "label": PRE_VOTE_KEY.label}
             axes.plot([at / 1e6 for at in times], [row + 0.5] * len(times), linestyle="", **props)
     roles = {bar.role for lane in bars.values() for bar in lane}
@@ -142,7 +143,7 @@ def draw_link_faults(axes: Axes, row: int, name: str, spans: Sequence[EntryWindo
             axes.plot(span, [row + 0.95] * 2, color=VERMILLION, linestyle=(0, (4, 1.5)), linewidth=1.3, zorder=2.5)
 
 
-def _draw_lane(axes: Axes, row: int, lane: list[RolePeriod], end: Micros) -> None:
+def _draw_lane(axes: Axes, row: int, lane: list[RolePeriod], length: Micros) -> None:
     for role, shape in SHAPES.items():
         spans = [(period.start / 1e6, (period.until - period.start) / 1e6) for period in lane if period.role is role]
         if spans:
@@ -150,23 +151,23 @@ def _draw_lane(axes: Axes, row: int, lane: list[RolePeriod], end: Micros) -> Non
             box = (row + 0.5 - shape.height / 2, shape.height)
             props: Props = {"facecolor": shape.color, "edgecolor": edge, "hatch": shape.hatch or None, "linewidth": 0.5}
             axes.broken_barh(spans, box, zorder=1.5 if role is None else 2, **props)
-    _mark_brief_candidates(axes, row, lane, end)
-    _draw_terms(axes, row, lane, end)
+    _mark_brief_candidates(axes, row, lane, length)
+    _draw_terms(axes, row, lane, length)
 
 
-def _mark_brief_candidates(axes: Axes, row: int, lane: list[RolePeriod], end: Micros) -> None:
+def _mark_brief_candidates(axes: Axes, row: int, lane: list[RolePeriod], length: Micros) -> None:
     """Draw a marker for each candidacy whose bar is too short to be visible."""
-    min_visible = end / (style.width_of(axes) * 40)
+    min_visible = length / (style.width_of(axes) * 40)
     brief = [p.start for p in lane if p.role is RaftRole.CANDIDATE and p.until - p.start < min_visible]
     if brief:
-        at = [t / 1e6 for t in thin_out(brief, end, round(style.width_of(axes) * 12))]
+        at = [t / 1e6 for t in thin_out(brief, length, round(style.width_of(axes) * 12))]
         props: Props = {"color": ORANGE, "markersize": 4.5, "markeredgecolor": INK, "markeredgewidth": 0.5}
         axes.plot(at, [row + 0.68] * len(at), "^", zorder=3, **props)
 
 
-def _draw_terms(axes: Axes, row: int, lane: list[RolePeriod], end: Micros) -> None:
+def _draw_terms(axes: Axes, row: int, lane: list[RolePeriod], length: Micros) -> None:
     """Label each bar with its term, where there is room."""
-    us_per_inch = end / style.width_of(axes)
+    us_per_inch = length / style.width_of(axes)
     free_from: float = -1  # the time at which the previous label ends
     for period in lane:
         if period.role is None:

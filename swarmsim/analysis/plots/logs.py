@@ -24,7 +24,7 @@ from .log_columns import LogRow, fold, log_rows
 from .moments import LogMoment, find_moments, read_moments, telling_moments
 from .names import short_names
 from .style import BLUE, INK, PALE, SOFT, VERMILLION, Picture, Props, text_width
-from .time_axis import Time, plot_end
+from .time_axis import Time, plot_period
 
 #: In inches: a slide, its margin, and the height of its title.
 SLIDE_WIDTH, SLIDE_HEIGHT, SLIDE_MARGIN, SLIDE_TITLE = 40 / 3, 7.5, 0.35, 0.65
@@ -67,6 +67,7 @@ def logs(
     labels: bool = True,
     *,
     ax: Axes | None = None,
+    start: Time | None = None,
     at: Sequence[Time] | Time | None = None,
 ) -> Any:
     """Draw each server's Raft log as a row of boxes, at up to six moments.
@@ -75,9 +76,10 @@ def logs(
     slide, unless you pass axes. Without `at`, it is a panel with up to three moments that show how the logs differed.
     """
     history, axes = read(trace), axes or ax
-    until = plot_end(history, end) if end is not None else getattr(trace, "ended_at", history.end)
+    since, until = plot_period(history, start, end)
+    until = getattr(trace, "ended_at", history.end) if end is None else until
     if at is None:
-        moments = telling_moments(history, until)
+        moments = telling_moments(history, until, since)
     else:
         scenario = getattr(trace, "scenario", None)
         moments, missing = find_moments(read_moments(at, scenario, "at"), scenario, history, until)

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from math import isfinite
 from typing import Any
 
-from swarmsim.api.values import Duration, Micros, is_number, plain_value, read_duration
+from swarmsim.api.values import Duration, Micros
 from swarmsim.errors import SwarmsimError
 from .sequence import draw
 from .style import Picture
+from .time_axis import read_time
 
 
 def messages(
@@ -28,10 +28,4 @@ def messages(
 
 
 def _micros(time: float | Duration | None, argument: str) -> Micros | None:
-    if time is None:
-        return None
-    if not is_number(seconds := plain_value(time)):
-        return read_duration(time, argument)
-    if not isfinite(seconds) or seconds < 0:
-        raise SwarmsimError(f"{argument}: {time} is not a time in the run")
-    return round(seconds * 1e6)
+    return None if time is None else read_time(time, argument)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
@@ -25,7 +26,8 @@ class LogMoment(NamedTuple):
 
     @property
     def title(self) -> str:
-        time = format_timestamp(self.at, " s").replace(".000 s", " s")
+        time = format_timestamp(self.at, " s")
+        time = re.sub(r"\.?0+ s$", " s", time)
         return f"{time}: {self.name}" if self.name else time
 
 
@@ -79,10 +81,10 @@ def find_moments(
     return sorted(moments, key=lambda moment: moment.at), missing
 
 
-def telling_moments(history: History, end: Micros) -> list[LogMoment]:
+def telling_moments(history: History, end: Micros, start: Micros = 0) -> list[LogMoment]:
     """Return the moments just before the two main repairs of a log, if there were any, and the end."""
     moments = []
-    for repair in main_repairs(history, end, 2):
+    for repair in main_repairs(history, start, end, 2):
         change = "loses entries" if repair.loses_entries else "catches up"
         moments.append(LogMoment(repair.at - 1, f"before {repair.server} {change}"))
     return [*moments, LogMoment(end, "the end" if end >= history.end else "")]

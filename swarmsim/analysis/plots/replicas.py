@@ -26,7 +26,7 @@ from . import style
 from .entries import entry_windows, shade_faults
 from .steps import RESOLUTION, Slab, downsample, line_width, min_visible_time, to_polygons
 from .style import BLACK, GREEN, INK, ORANGE, PURPLE, SMALL, SOFT, VERMILLION, LegendKey, Props
-from .time_axis import draw_time_axis, plot_end
+from .time_axis import Time, axis_period, draw_time_axis, plot_end, plot_period
 
 MAX_STRIPS = 6
 MAX_LABELS = 8  # a service with more outages gets one summary label
@@ -117,24 +117,31 @@ def replicas_height(services: int) -> float:
 def replicas(
     trace: TraceSource,
     axes: Axes | None = None,
-    end: float | None = None,
+    end: Time | None = None,
     labels: bool = True,
     *,
     ax: Axes | None = None,
+    start: Time | None = None,
 ) -> Axes:
     """Plot each service's serving tasks and desired tasks."""
     history = read(trace)
-    until = plot_end(history, end)
+    since, until = plot_period(history, start, end)
     axes = style.panel_axes(axes or ax, replicas_height(len(history.services.by_name)))
-    return draw_services(history, axes, until / 1e6, labels, list(history.services.by_name), until)
+    return draw_services(history, axes, until / 1e6, labels, list(history.services.by_name), until, since)
 
 
 def draw_services(
-    history: History, axes: Axes, end: float, labels: bool, names: Sequence[str], measured_until: Micros
+    history: History,
+    axes: Axes,
+    end: float,
+    labels: bool,
+    names: Sequence[str],
+    measured_until: Micros,
+    since: Micros = 0,
 ) -> Axes:
     """Draw the named services up to `end`. An outage that goes on after a break of the axis gets its whole length."""
     until, services = plot_end(history, end), [history.services.by_name[name] for name in names]
-    draw_time_axis(axes, history, until, labels)
+    draw_time_axis(axes, history, until, labels, since)
     shade_faults(axes, entry_windows(history, until))
     downtimes = history.downtime if measured_until == history.end else read_downtime(history, measured_until)
     outages = {name: downtime.outages for name, downtime in downtimes.items()}
@@ -149,12 +156,13 @@ def draw_services(
     spans = [count_spans(service, history.without_route(service.name), until) for service in shown]
     keys = [SERVING_KEY, DESIRED_KEY]
     for row, service in enumerate(shown):
-        y = _draw_strip(axes, row, service, spans[row], outages[service.name], until)
-        texts = _outage_labels(history, service.name, outages[service.name])
+        y = _draw_strip(axes, row, service, spans[row], outages[service.name])
+        visible = [outage for outage in outages[service.name] if outage.until >= since]
+        texts = [label._replace(at=max(label.at, since)) for label in _outage_labels(history, service.name, visible)]
         keys += _draw_partly_unreachable(axes, history, service.name, y, until)
         texts += _draw_harm(axes, row, history, service.name, until, keys)
         texts += _draw_versions(axes, history, service.name, y, until)
-        _draw_labels(axes, row, texts + _state_labels(service, until), until)
+        _draw_labels(axes, row, texts + _state_labels(service, until))
     _draw_others(axes, describe_others(services, shown, outages), len(shown))
     keys += [OUTAGE_KEY] if any(outages[service.name] for service in shown) else []
     keys += [UNREACHABLE_KEY] if any(counts.unreachable for strip in spans for _, _, counts in strip) else []
@@ -173,7 +181,7 @@ def _draw_others(axes: Axes, text: str, count: int) -> None:
 
 
 def _draw_strip(
-    axes: Axes, row: int, service: ServiceHistory, spans: list[CountSpan], outages: Sequence[ServiceOutage], end: Micros
+    axes: Axes, row: int, service: ServiceHistory, spans: list[CountSpan], outages: Sequence[ServiceOutage]
 ) -> CountToY:
     # The top of the scale: the largest of all counts, where the unreachable tasks are stacked on the serving ones.
     peak = max(1, *(max(*counts, counts.serving + counts.unreachable) for _, _, counts in spans))
@@ -181,7 +189,7 @@ def _draw_strip(
     def y(number: float) -> float:
         return row + 1 - 0.06 - (1 - TOP_MARGIN - 0.06) * number / peak
 
-    spans = downsample(spans, end)
+    spans = downsample(spans, axis_period(axes).length)
     _fill(axes, [Slab(a, b, y(0), y(counts.serving)) for a, b, counts in spans], SERVING_FILL, "none")
     unreachable = [Slab(a, b, y(n.serving), y(n.serving + n.unreachable)) for a, b, n in spans if n.unreachable]
     _fill(axes, unreachable, UNREACHABLE_FILL, ORANGE, UNREACHABLE_KEY.hatch, zorder=1.4)
@@ -189,7 +197,7 @@ def _draw_strip(
     _draw_line(axes, [(a, b, y(counts.serving)) for a, b, counts in spans], GREEN, "-", 1.6)
     if not service.is_job:
         _draw_line(axes, [(a, b, y(counts.desired)) for a, b, counts in spans], BLACK, DASHED, 0.9)
-    lasting = [counts for a, b, counts in spans if b - a > min_visible_time(end)]
+    lasting = [counts for a, b, counts in spans if b - a > min_visible_time(axis_period(axes).length)]
     lowest = [outage.lowest for outage in outages]
     reached = [number for counts in reversed(lasting) for number in (counts.serving, counts.desired)]
     labeled: list[int] = []
@@ -230,9 +238,12 @@ def _draw_partly_unreachable(axes: Axes, history: History, name: str, y: CountTo
     """Shade the serving tasks that only some nodes can reach, and return the key if there are any."""
     counts = history.replicas.of(name).counts
     steps = counts[View.SERVING], counts[View.AVAILABLE], counts[View.REACHABLE], history.without_route(name)
-    slabs = []
-    for a, b, (serving, available, reachable, without_route) in downsample(list(joint_spans(0, end, *steps)), end):
-        if (partly := min(serving, available - reachable - without_route)) > 0 and b - a > min_visible_time(end):
+    shown, slabs = axis_period(axes), []
+    spans = list(joint_spans(shown.since, end, *steps))
+    for a, b, (serving, available, reachable, without_route) in downsample(spans, shown.length):
+        if (partly := min(serving, available - reachable - without_route)) > 0 and b - a > min_visible_time(
+            shown.length
+        ):
             slabs.append(Slab(a, b, y(serving - partly), y(serving)))
     _fill(axes, slabs, PARTLY_KEY.color, PARTLY_KEY.edge, PARTLY_KEY.hatch, zorder=1.4)
     return [PARTLY_KEY] if slabs else []
@@ -242,7 +253,10 @@ def _draw_harm(axes: Axes, row: int, history: History, name: str, end: Micros, k
     """Mark the lost requests and the starts without data, add their keys, and return the labels of all harm."""
     labels = []
     if lost := [period for period in lost_periods(history.clients, name) if period.since <= end]:
-        bars = [(since / 1e6, (until - since) / 1e6) for since, until in merge_periods(lost, end // RESOLUTION)]
+        bars = [
+            (since / 1e6, (until - since) / 1e6)
+            for since, until in merge_periods(lost, axis_period(axes).length // RESOLUTION)
+        ]
         axes.broken_barh(bars, (row + 0.86, 0.08), color=LOST_KEY.color, linewidth=0.8, zorder=2.5, label="lost")
         longest, (count, sent) = max(lost, key=lambda period: period.length), losses_by_service(history.clients)[name]
         labels.append(Label((longest.since + min(end, longest.until)) / 2, f"{count:,} of {sent:,} requests lost"))
@@ -267,7 +281,8 @@ def _draw_versions(axes: Axes, history: History, name: str, y: CountToY, end: Mi
     if not 1 < len(changes) <= MAX_VERSIONS:
         return []
     images = [history.replicas.versions[name, template].image for template in changes]
-    spans = downsample(list(joint_spans(0, end, *map(running_total, changes.values()))), end)
+    shown = axis_period(axes)
+    spans = downsample(list(joint_spans(shown.since, end, *map(running_total, changes.values()))), shown.length)
     labels = []
     for i, image in enumerate(images):
         slabs = [Slab(a, b, y(sum(counts[:i])), y(sum(counts[: i + 1]))) for a, b, counts in spans if counts[i]]
@@ -289,20 +304,22 @@ def _state_labels(service: ServiceHistory, end: Micros) -> list[Label]:
     return [Label(at, UPDATE_LABELS[state], 0.09) for at, state in reversed(states[-MAX_LABELS:]) if state]
 
 
-def _draw_labels(axes: Axes, row: int, labels: list[Label], end: Micros) -> None:
+def _draw_labels(axes: Axes, row: int, labels: list[Label]) -> None:
     """Draw the labels in order. One that would cover another moves up or down, or is left out."""
     width, line = style.width_of(axes), 0.15 / style.row_height(axes)
+    shown = axis_period(axes)
     taken: list[tuple[float, float, float]] = []
-    for at, label, preferred in labels:
+    for at, label, preferred in (label for label in labels if label.at >= shown.since):
         text = style.truncate(label, 4.0, LABEL_SIZE)
         needed = style.text_width(text, LABEL_SIZE) + 0.1
-        left = min(max(at * width / end - needed / 2, 0.03), max(width - needed, 0.03))  # keep it inside the panel
+        middle = (at - shown.since) * width / shown.length
+        left = min(max(middle - needed / 2, 0.03), max(width - needed, 0.03))  # keep it inside the panel
         for height in (max(preferred, line / 2), preferred - 1.01 * line, preferred + 1.01 * line):
             covers = any(left < b and a < left + needed and abs(height - other) < line for a, b, other in taken)
             if line / 2 <= height <= 1 - line / 2 and not covers:
                 taken.append((left, left + needed, height))
                 box = {"facecolor": "white", "edgecolor": "none", "pad": 1.0}  # so that no line crosses the text
-                x = (left + 0.05) * end / width / 1e6
+                x = (shown.since + (left + 0.05) * shown.length / width) / 1e6
                 axes.text(x, row + height, text, size=LABEL_SIZE, va="center", color=INK, bbox=box, zorder=4)
                 break
 

@@ -49,7 +49,7 @@ from .style import (
     wrap_text,
 )
 from .tasks_by_node import build_rows, tasks_by_node, tasks_height
-from .time_axis import plot_end
+from .time_axis import Time, plot_end
 from .topology import HEIGHT as TOPOLOGY_HEIGHT
 from .topology import topology
 from .verdicts import STATE_COLORS, draw_verdicts, verdicts_height
@@ -76,7 +76,7 @@ def save_run_figure(result: RunResult, path: str | PathLike[str] | None = None) 
 
 
 @styled
-def run_figure(trace: TraceSource, heading: Heading | None = None, end: float | None = None, task: str = "") -> Picture:
+def run_figure(trace: TraceSource, heading: Heading | None = None, end: Time | None = None, task: str = "") -> Picture:
     """Plot a run on one time axis: its faults, its expectations, and the panels in which something changes.
 
     A further panel has the stages of `task`, or else of the first task that a `create` led to.

@@ -14,7 +14,7 @@ from swarmsim.trace.events import ContainerStarted, StepSent, TaskChanged
 from ..history import History, TraceSource, read
 from ..history.stages import Stage, StoreChange
 from . import style
-from .time_axis import plot_end
+from .time_axis import Time, plot_period
 
 HEIGHT = 1.5
 _STAGES = (Stage.API, Stage.ORCHESTRATOR, Stage.ALLOCATOR, Stage.SCHEDULER, Stage.DISPATCHER)
@@ -72,7 +72,13 @@ def stage_spans(history: History, task: str) -> list[StageSpan]:
 
 @style.styled
 def stages(
-    trace: TraceSource, axes: Axes | None = None, end: float | None = None, task: str = "", *, ax: Axes | None = None
+    trace: TraceSource,
+    axes: Axes | None = None,
+    end: Time | None = None,
+    task: str = "",
+    *,
+    ax: Axes | None = None,
+    start: Time | None = None,
 ) -> Axes:
     """Plot the time that one task spent in each stage, from the API to its agent.
 
@@ -82,16 +88,17 @@ def stages(
     id = find_task(history, task)
     if task and not id:
         raise SwarmsimError(f"`task`: this run has no service or task `{task}`")
-    spans = [span for span in stage_spans(history, id) if span.until <= plot_end(history, end)] if id else []
+    shown = plot_period(history, start, end)
+    spans = [s for s in stage_spans(history, id) if shown.since <= s.since and s.until <= shown.until] if id else []
     if not spans:
         style.draw_header(axes, "Stages")
         style.draw_placeholder(axes, "no task was created")
         return axes
-    start, total = spans[0].since, max(1, spans[-1].until - spans[0].since)
+    first, total = spans[0].since, max(1, spans[-1].until - spans[0].since)
     for row, (stage, since, until) in enumerate(spans):
         color = style.BLUE if stage in _STAGES else style.OFF
-        axes.barh(row + 0.5, (until - since) / 1e6, 0.6, (since - start) / 1e6, color=color, edgecolor=color)
-        axes.text((until - start) / 1e6, row + 0.5, f"  {format_range([until - since])}", va="center")
+        axes.barh(row + 0.5, (until - since) / 1e6, 0.6, (since - first) / 1e6, color=color, edgecolor=color)
+        axes.text((until - first) / 1e6, row + 0.5, f"  {format_range([until - since])}", va="center")
     style.set_up_rows(axes, [span.stage for span in spans])
     axes.set_xlim(0, 1.2 * total / 1e6)  # leaves room for the last label
     axes.set_xlabel("seconds since its first stage began")

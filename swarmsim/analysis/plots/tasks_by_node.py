@@ -30,7 +30,7 @@ from .lanes import LINK_FAULT_KEY, OFF_KEY, draw_link_faults
 from .names import short_names
 from .steps import Slab, downsample, line_width, min_visible_time, thin_out, to_polygons
 from .style import GREEN, INK, OFF, SMALL, VERMILLION, YELLOW, LegendKey
-from .time_axis import draw_time_axis, plot_end
+from .time_axis import Time, axis_period, draw_time_axis, plot_end, plot_period
 
 T = TypeVar("T")
 NEVER: Micros = 1 << 62
@@ -190,18 +190,19 @@ def tasks_height(count: int) -> float:
 def tasks_by_node(
     trace: TraceSource,
     axes: Axes | None = None,
-    end: float | None = None,
+    end: Time | None = None,
     labels: bool = True,
     *,
     ax: Axes | None = None,
+    start: Time | None = None,
 ) -> Axes:
     """Plot each node's tasks by state over time, and the changes in its status."""
     history = read(trace)
-    until = plot_end(history, end)
+    since, until = plot_period(history, start, end)
     node_rows = build_rows(history, until)
     axes = style.panel_axes(axes or ax, tasks_height(len(node_rows)))
     windows, names = entry_windows(history, until), short_names(history)
-    draw_time_axis(axes, history, until, labels)
+    draw_time_axis(axes, history, until, labels, since)
     shade_faults(axes, windows)
     peak = full_row_count(node_rows, until)
     if not node_rows:
@@ -252,7 +253,8 @@ def _draw_off_periods(axes: Axes, i: int, row: NodeRow, end: Micros) -> None:
 
 
 def _draw_stack(axes: Axes, i: int, row: NodeRow, peak: int, end: Micros) -> None:
-    spans = downsample(list(row.tasks.counts.spans(0, end)), end)
+    shown = axis_period(axes)
+    spans = downsample(list(row.tasks.counts.spans(shown.since, end)), shown.length)
     scale = 0.82 / max(peak, 1)
 
     def top_of(counts: Sequence[int]) -> float:
@@ -267,9 +269,9 @@ def _draw_stack(axes: Axes, i: int, row: NodeRow, peak: int, end: Micros) -> Non
 
 def _draw_task_ends(axes: Axes, i: int, row: NodeRow, end: Micros) -> None:
     """Mark the tasks that ended on their own: a cross for a failure, and a ring for a completion."""
-    dots = round(style.width_of(axes) * 9)
+    dots, shown = round(style.width_of(axes) * 9), axis_period(axes)
     for times, key, y in ((row.tasks.failed, FAILED, 0.72), (row.tasks.completed, COMPLETED, 0.5)):
-        at = [t / 1e6 for t in thin_out(times, end, dots)]
+        at = [t / 1e6 for t in thin_out(times, shown.length, dots) if shown.since <= t <= end]
         if at:
             axes.plot(at, [i + y] * len(at), linestyle="", zorder=3, clip_on=False, **style.marker_props(key))
 
@@ -283,27 +285,30 @@ def _overflow_label(row: NodeRow, peak: int, end: Micros) -> list[StatusLabel]:
 
 def _draw_labels(axes: Axes, i: int, labels: Sequence[StatusLabel], services: StepFunction[str], end: Micros) -> None:
     """Draw the status labels that fit, starting with the most important ones, and then the services' names."""
-    inches_per_us = style.width_of(axes) / end
+    start = axis_period(axes).since
+    inches_per_us = style.width_of(axes) / (end - start)
+    earlier = [label for label in sorted(labels) if label.at < start]
+    labels = [*(label._replace(at=start) for label in earlier[-1:]), *(x for x in labels if x.at >= start)]
     size = SMALL if style.row_height(axes) > 0.14 else SMALL - 1.5
     taken: list[tuple[float, float]] = []
 
     def write(left: float, text: str) -> None:
         box = {"facecolor": "white", "edgecolor": "none", "pad": 0.4, "alpha": 0.85}
-        x = (left + 0.04) / inches_per_us / 1e6
+        x = (start + (left + 0.04) / inches_per_us) / 1e6
         axes.text(x, i + 0.48, text, size=size, va="center", color=INK, bbox=box, zorder=4)
 
     lasting = _drop_brief_unknown(labels, (style.text_width("UNKNOWN", size) + 0.1) / inches_per_us)
     for label in sorted(lasting, key=lambda label: (label.rank, label.at)):
         needed = style.text_width(label.word, size) + 0.08
-        left = min(label.at * inches_per_us, style.width_of(axes) - needed)
+        left = min((label.at - start) * inches_per_us, style.width_of(axes) - needed)
         if label is lasting[-1] and taken:  # without the last label, the one before it would seem to last
             left = min(max(left, *(b for _, b in taken)), style.width_of(axes) - needed)
         if label.at > end or any(left < b and a < left + needed for a, b in taken):
             continue
         taken.append((left, left + needed))
         write(left, label.word)
-    for since, until, names in services.spans(0, end):
-        left, right = since * inches_per_us, until * inches_per_us
+    for since, until, names in services.spans(start, end):
+        left, right = (since - start) * inches_per_us, (until - start) * inches_per_us
         for a, b in sorted(taken):  # find the first room between the other labels
             if a < right and left < b:
                 left, right = (left, a) if a - left > MIN_ROOM else (b, right)

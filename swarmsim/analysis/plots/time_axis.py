@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from math import isfinite
+from math import ceil, isfinite
 
 from matplotlib.axes import Axes
 
 from swarmsim.api.values import Duration, Micros, is_number, plain_value, read_duration
 from swarmsim.errors import SwarmsimError
+from swarmsim.text import format_timestamp
 from swarmsim.trace.events import HostsReady
 from ..history import History
+from ..history.step_function import Period
 from .style import PALE, width_of
 
 Time = float | Duration  # seconds, or a duration such as `30s`
@@ -35,13 +37,27 @@ def plot_end(history: History, end: Time | None = None) -> Micros:
     return (history.end if end is None else read_time(end, "end")) or SECOND
 
 
-def draw_time_axis(axes: Axes, history: History, end: Micros, labels: bool = True) -> None:
-    """Set up the x-axis from 0 s to `end`. Without `labels`, draw only the grid lines."""
+def plot_period(history: History, start: Time | None, end: Time | None) -> Period:
+    period = Period(0 if start is None else read_time(start, "start"), plot_end(history, end))
+    if period.length <= 0:
+        raise SwarmsimError(f"start: {start} is not before the end, {format_timestamp(period.until, ' s')}")
+    return period
+
+
+def axis_period(axes: Axes) -> Period:
+    """Return the period that a time axis shows."""
+    since, until = axes.get_xlim()
+    return Period(round(since * 1e6), round(until * 1e6))
+
+
+def draw_time_axis(axes: Axes, history: History, end: Micros, labels: bool = True, start: Micros = 0) -> None:
+    """Set up the x-axis from `start` to `end`. Without `labels`, draw only the grid lines."""
     seconds = end / 1e6
-    axes.set_xlim(0, seconds)
-    step = tick_interval(seconds * max(1, MIN_WIDTH / width_of(axes)))
-    ticks = [i * step for i in range(int(seconds / step + 1e-9) + 1)]
+    axes.set_xlim(start / 1e6, seconds)
+    step = tick_interval((end - start) / 1e6 * max(1, MIN_WIDTH / width_of(axes)))
+    ticks = [i * step for i in range(ceil(start / 1e6 / step - 1e-9), int(seconds / step + 1e-9) + 1)]
     axes.set_axisbelow(True)
+    seconds = seconds if not start or step >= MINUTE else 0  # a short part of a long run needs exact labels
     if not labels:  # ticks that only carry grid lines would take a quarter of the time to draw a run
         axes.set_xticks([])
         axes.vlines(ticks, 0, 1, transform=axes.get_xaxis_transform(), color=PALE, linewidth=0.6, zorder=0.5)
@@ -72,7 +88,7 @@ def tick_label(at: float, step: float, seconds: float) -> str:
     """Return the label of the tick at `at`, in the unit of an axis that is `seconds` long."""
     kind = axis_unit(seconds)
     if kind == "seconds":
-        return f"{at:g}" if step < 1 else f"{at:.0f}"
+        return f"{at:.12g}" if step < 1 else f"{at:.0f}"
     if kind == "minutes":
         return f"{at / MINUTE:g}"
     if kind == "days":

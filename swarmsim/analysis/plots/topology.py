@@ -21,6 +21,7 @@ from ..history.reachability import PORTS, Split, checked_port
 from . import style
 from .names import short_names
 from .style import INK, OFF, SMALL, SOFT, VERMILLION, LegendKey, Props
+from .time_axis import Time, plot_period, read_time
 
 #: In inches: the height of the panel, the radius of the circle of hosts, and half the width of a symbol.
 HEIGHT, RADIUS, SYMBOL_RADIUS = 2.05, 0.55, 0.075
@@ -61,24 +62,28 @@ def graph_choices(history: History, until: Micros) -> list[GraphChoice]:
 def topology(
     trace: TraceSource,
     axes: Axes | None = None,
-    end: float | None = None,
+    end: Time | None = None,
     *,
     ax: Axes | None = None,
-    at: float | None = None,
+    start: Time | None = None,
+    at: Time | None = None,
     port: int | str | None = None,
 ) -> Axes:
     """Plot which hosts can reach each other during each partition.
 
-    `at` (in seconds) and `port` select one time and one port. If there is no partition, the graph shows the end of the
+    `at` and `port` select one time and one port. If there is no partition, the graph shows the end of the
     run.
     """
     history = read(trace)
-    until = history.end if end is None else round(end * 1e6)
+    until = history.end if end is None else read_time(end, "end")
+    since = plot_period(history, start, end).since
     chosen_port = None if port is None else checked_port(port)
     if at is None:
-        choices = list(dict.fromkeys(GraphChoice(c.at, chosen_port or c.port) for c in graph_choices(history, until)))
+        found = [choice for choice in graph_choices(history, until) if choice.at >= since]
+        found[:0] = [GraphChoice(since, split.port) for split in history.reachability.splits(since)] if since else []
+        choices = list(dict.fromkeys(GraphChoice(c.at, chosen_port or c.port) for c in found))
     else:
-        until = round(at * 1e6)
+        until = read_time(at, "at")
         splits = [] if chosen_port else history.reachability.splits(until)
         choices = [GraphChoice(until, split.port) for split in splits]
     choices = choices or [GraphChoice(until, chosen_port or CONTROL)]

@@ -212,3 +212,33 @@ def test_every_figure_has_a_one_line_summary() -> None:
     for name, figure in FIGURES.items():
         first, *_ = (figure.__doc__ or "").strip().split("\n")
         assert first.endswith("."), f"{name}: {first!r}"
+
+
+@pytest.mark.parametrize("name", PANELS)
+def test_start_and_end_are_seconds_or_durations(name: str) -> None:
+    periods = ({"start": 12, "end": 30.5}, {"start": "12s", "end": "30500ms"})
+
+    seconds, durations = (FIGURES[name](worker_crash(), **period) for period in periods)
+
+    assert svg(seconds.figure) == svg(durations.figure)
+    assert not overlaps(texts(durations.figure))
+    assert not cut_off(texts(durations.figure), durations.figure)
+    if name in ("entries", "lanes", "replicas", "tasks-by-node"):
+        assert durations.get_xlim() == (12, 30.5)
+        placed = [text for text in durations.texts if text.get_transform() is durations.transData]
+        assert placed
+        assert all(12 <= text.get_position()[0] <= 30.5 for text in placed)
+
+
+@pytest.mark.parametrize("name", FIGURES)
+@pytest.mark.parametrize("value", ["soon", "5", -1, float("nan"), [1], True])
+def test_a_wrong_time_is_an_error(name: str, value: object) -> None:
+    for argument in ("end",) if name == "run" else ("start", "end"):
+        with pytest.raises(swarmsim.SwarmsimError, match=f"^{argument}: "):
+            FIGURES[name](worker_crash(), **{argument: value})
+
+
+@pytest.mark.parametrize("name", PANELS)
+def test_the_start_must_be_before_the_end(name: str) -> None:
+    with pytest.raises(swarmsim.SwarmsimError, match=r"^start: "):
+        FIGURES[name](worker_crash(), start="20s", end="10s")
