@@ -601,6 +601,7 @@ class RaftRestarted(NamedTuple):
     values: tuple[tuple[int, str], ...] = ()  # the index and the text of each entry that a `propose` step added
     given_terms: tuple[int, ...] = ()  # at 0 s, the term of each entry of the log that `raft.logs` gives
     kinds: tuple[tuple[int, str], ...] = ()  # the index of each entry without a command, with `empty` or `members`
+    term_ends: tuple[tuple[int, int], ...] = ()  # each term of its entries, with the last index in that term
 
 
 class LogRepaired(NamedTuple):
@@ -1332,7 +1333,7 @@ UNHASHED_FIELDS: dict[type, tuple[str, ...]] = {
     VoteRefused: ("rule",),
     EntriesAppended: ("values", "kinds"),
     EntriesApplied: ("values",),
-    RaftRestarted: ("first_index", "values", "given_terms", "kinds"),
+    RaftRestarted: ("first_index", "values", "given_terms", "kinds", "term_ends"),
     SteppedDown: ("peer", "peer_term"),
     ManagerStopped: ("disk_problem",),
     FaultStarted: (

@@ -88,6 +88,13 @@ def lost_indexes(history: History, log: LogState, later: LogState) -> set[int]:
     return lost
 
 
+def contradicting_indexes(history: History, log: LogState) -> set[int]:
+    """Return the indexes at which a log counts an entry as committed, although another one was applied there first."""
+    terms = history.logs.committed_terms
+    committed = ((index, entry.term) for index, entry in log.entries.items() if entry.term and index <= log.commit)
+    return {index for index, term in committed if terms.get(index, term) != term}
+
+
 class Repair(NamedTuple):
     """A change of a log that differed from the others. Of two repairs, the one that sorts later shows more."""
 

@@ -170,6 +170,12 @@ class LogHistories:
         elif not recorded.at:
             self._highest_applied = max(self._highest_applied, e.commit)
             self._load_initial_log(e, log)
+        elif e.term_ends:
+            first = e.first_index
+            for term, last in e.term_ends:
+                for index in range(first, last + 1):
+                    log.put(recorded.at, index, term)
+                first = last + 1
         elif e.last_index > log.last or (e.last_term and e.last_index > log.base):
             log.put(recorded.at, e.last_index, e.last_term)
 

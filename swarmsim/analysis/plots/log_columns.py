@@ -11,7 +11,7 @@ from itertools import groupby
 from typing import NamedTuple
 
 from ..history import History
-from ..history.log_states import LogState, logs_at, lost_indexes
+from ..history.log_states import LogState, contradicting_indexes, logs_at, lost_indexes
 from .moments import LogMoment
 
 #: Logs with more than `MAX_UNFOLDED` entries are folded into `FOLDED_COLUMNS` columns.
@@ -26,6 +26,7 @@ class LogRow(NamedTuple):
     term: int
     log: LogState
     lost: set[int]  # the indexes of the entries that it no longer has at the next moment
+    contradicting: set[int]  # the indexes at which it has committed another entry than the first server to commit
 
 
 def log_rows(history: History, moments: Sequence[LogMoment]) -> list[list[LogRow]]:
@@ -40,7 +41,7 @@ def log_rows(history: History, moments: Sequence[LogMoment]) -> list[list[LogRow
             log = logs.get(node.name, no_log)
             lost = lost_indexes(history, log, next_logs.get(node.name, no_log))
             role = str(node.role.at(at)) if node.on.at(at) else "off"
-            rows.append(LogRow(node.name, role, node.term.at(at), log, lost))
+            rows.append(LogRow(node.name, role, node.term.at(at), log, lost, contradicting_indexes(history, log)))
         pictures.append(rows)
     return pictures
 
@@ -60,7 +61,9 @@ def fold(rows: Sequence[LogRow]) -> list[range]:
     def pattern(index: int) -> Hashable:
         """Return which servers agree on the entry, and what else their boxes show."""
         own = terms(index)
-        states = [(index <= row.log.snapshot, index <= row.log.commit, index in row.lost) for row in rows]
+        states = [
+            (index <= r.log.snapshot, index <= r.log.commit, index in r.lost, index in r.contradicting) for r in rows
+        ]
         return tuple(states), tuple(None if term is None else own.index(term) for term in own)
 
     columns = _split(indexes, pattern)

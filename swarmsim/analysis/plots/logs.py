@@ -39,8 +39,10 @@ TERM_COLORS = ("#A8DDB5", "#FFE680", "#9CC9F0", "#F7B0A0", "#C9B3E6", "#D9C39C",
 MIN_VALUE_LENGTH = 8  # in characters, of a value that is cut short
 #: The signs for a fold, and for each kind of entry where its name does not fit.
 FOLD, KINDS = "•••", {"empty": "∅", "members": "±"}
-SIGNS = {FOLD: "several entries", "∅": "empty entry", "±": "changes the members", "S": "snapshot"}
+SIGNS = {FOLD: "several entries", "∅": "empty entry", "S": "snapshot"}
+SIGNS |= dict.fromkeys(("members", "±"), "a change of the members")
 COMMITTED: Props = {"edgecolor": INK, "linewidth": 1.0}
+CONTRADICTING: Props = {"edgecolor": VERMILLION, "linewidth": 1.8}
 UNCOMMITTED: Props = {"edgecolor": SOFT, "linewidth": 0.55, "linestyle": (0, (3, 2))}
 
 
@@ -56,7 +58,7 @@ class Scale(NamedTuple):
         return self.font / 36
 
 
-SLIDE, PANEL = Scale(14.0, 0.95), Scale(7.5, 0.4)
+SLIDE, PANEL = Scale(14.0, 0.95), Scale(7.5, 0.38)
 
 
 @style.styled
@@ -75,6 +77,7 @@ def logs(
     `at` lists seconds, or times as in a scenario, such as `["0s", "crash + 1s", "end"]`. The result is then a 16:9
     slide, unless you pass axes. Without `at`, it is a panel with up to three moments that show how the logs differed.
     """
+    trace = trace.result() if hasattr(trace, "result") else trace  # a live cluster
     history, axes = read(trace), axes or ax
     since, until = plot_period(history, start, end)
     until = getattr(trace, "ended_at", history.end) if end is None else until
@@ -171,13 +174,21 @@ class LogDrawing:
         self.note_size = max(NOTE_SIZE * self.row, 0.75 * self.scale.font)
         room = BOX_WIDTH + (self.step_x / self.row - across) / max(1, len(needed))
         notes = {entry.value or entry.kind for entry in self.entries if entry} if self.has_room_for_notes else set()
-        wanted = (text_width(note, self.note_size) / self.row + 0.2 for note in notes)
+        wanted = (text_width(note, self.note_size) / self.row + 0.26 for note in notes)
         box = min(max([1.0, *wanted]), room, MAX_BOX_WIDTH)
         self.edges = list(accumulate((max(box, width) for width in needed), initial=self.left))
+        self.note_width = (box - 0.2) * self.row
+        self.shows_values = all(self._fitted(entry.value) for entry in self.entries if entry and entry.value)
+
+    def _fitted(self, text: str) -> str:
+        """Return a text as it fits below a term, or "". It is cut short only if enough of it remains."""
+        shown = style.truncate(text, self.note_width, self.note_size)
+        is_readable = shown == style.drawable(text) or len(shown) >= MIN_VALUE_LENGTH
+        return shown if is_readable and self.has_room_for_notes else ""
 
     @property
     def has_room_for_notes(self) -> bool:
-        return self.note_size <= 1.35 * NOTE_SIZE * self.row
+        return self.note_size <= 1.25 * NOTE_SIZE * self.row
 
     def _needed_width(self, column: range) -> float:
         terms = (_terms(row, column) for row in self.rows if column[0] in row.log.entries)
@@ -262,27 +273,27 @@ class LogDrawing:
         unit, entry = self.row, row.log.entries[column[0]]
         color = self.colors.get(entry.term, "white") if entry.term == row.log.entries[column[-1]].term else "white"
         edge = COMMITTED if column[0] <= row.log.commit else UNCOMMITTED
+        edge = CONTRADICTING if column[0] in row.contradicting else edge
         self._draw_box(x, y, width, BOX_HEIGHT * unit, color, label="entry", **edge)
-        note, size = self._note(entry, width - 0.08 * unit) if len(column) == 1 else (FOLD, 0.7 * NOTE_SIZE * unit)
+        note, size = self._note(entry) if len(column) == 1 else (FOLD, 0.7 * NOTE_SIZE * unit)
         self.signs |= set() if entry.value and len(column) == 1 else {note}
         self._write(x + width / 2, y - (0.16 * unit if note else 0), _terms(row, column), TERM_SIZE * unit)
         if note:
-            self._write(x + width / 2, y + 0.25 * unit, note, size, style="italic" if note == entry.kind else "normal")
+            self._write(x + width / 2, y + 0.26 * unit, note, size, style="italic" if note == entry.kind else "normal")
         if column[0] in row.lost:
-            self._draw_cross(x + width - 0.05 * unit, y - 0.36 * unit, 24 * unit)
+            self._draw_cross(x + width - 0.05 * unit, y - 0.36 * unit, 21 * unit)
 
-    def _note(self, entry: LogEntry, width: float) -> tuple[str, float]:
-        """Return the text below an entry's term, and its size. A value is cut short only if enough of it remains."""
-        text = style.drawable(entry.value or entry.kind)
-        shown = style.truncate(text, width, self.note_size)
-        if self.has_room_for_notes and (shown == text or len(shown) >= MIN_VALUE_LENGTH):
-            return shown, self.note_size
+    def _note(self, entry: LogEntry) -> tuple[str, float]:
+        """Return the text below an entry's term, and its size. Either all values are shown, or none."""
+        if text := self._fitted(entry.kind or (entry.value if self.shows_values else "")):
+            return text, self.note_size
         return KINDS.get(entry.kind, ""), 1.2 * NOTE_SIZE * self.row
 
     def _draw_legend(self) -> None:
         """Explain the boxes in one line, and the abbreviations in a second."""
         font, line = self.scale.font, self.scale.line
         keys = {"known to be committed": COMMITTED, "not known to be committed": UNCOMMITTED}
+        keys |= {"contradicts an earlier commit": CONTRADICTING} if any(r.contradicting for r in self.rows) else {}
         keys |= {"gone in the next picture": {}} if any(row.lost for row in self.rows) else {}
         font = min(font, self.width / sum(text_width(text, 1) + 1 / 25 for text in keys))
         x, y = 0.0, self.height - 1.3 * line
@@ -294,7 +305,7 @@ class LogDrawing:
             self._write(x + font / 42, y, text, font, ha="left")
             x += text_width(text, font) + font / 25
         notes = ["A box is an entry with its term."]
-        notes += [f"{sign} {text}." for sign, text in SIGNS.items() if sign in self.signs]
+        notes += [f"{sign}: {text}." for sign, text in SIGNS.items() if sign in self.signs]
         notes += [] if self.spells_roles else ["L, F, C: leader, follower, candidate, with its term."]
         text = "   ".join(notes)
         self._write(0, y + 0.9 * line, text, min(font, self.width / text_width(text, 1)), ha="left", color=SOFT)

@@ -11,6 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from matplotlib.axes import Axes
+from matplotlib.colors import same_color
 from matplotlib.patches import Rectangle
 
 import swarmsim
@@ -33,7 +34,7 @@ SCENARIOS = Path(__file__).parents[3] / "scenarios"
 RAFT_SCENARIOS = sorted(
     path
     for path in SCENARIOS.rglob("*.yaml")
-    if {"raft", "ablation", "disks"} & set(path.relative_to(SCENARIOS).parts)
+    if {"raft", "ablation", "disks", "figures"} & set(path.relative_to(SCENARIOS).parts)
     or "raft" in path.read_text(encoding="utf-8").lower()
 )
 TEXTBOOK = {"managers": 3, "raft": "textbook"}
@@ -149,6 +150,9 @@ def check_against_servers(result: swarmsim.Result) -> None:
     assert result.repeat_observed(observe)
     seen.append(live_logs(result.cluster))
 
+    if "newer-snapshot-only" in result.scenario.data.get("without", ()):
+        del seen[-1]["s3"]  # it died of installing an older snapshot, which is drawn; its disk also has the newer one
+
     pictures = slide(result, *(f"{at}us" for at in times), "end")
 
     for at, picture, logs in zip([*times, "end"], pictures, seen, strict=True):
@@ -193,7 +197,7 @@ def test_a_box_shows_term_value_commit_and_what_the_next_picture_has_lost() -> N
         (("1", "x=2"), False, True),
     ]
     assert after["m1"] == after["m2"] == after["m3"] == before["m2"]
-    assert [box.texts[1] for box in after["m1"]] == ["x=1", "x=3"]
+    assert [box.texts[1] for box in after["m1"]] == ["x=1", "empty", "x=3"]
 
 
 @pytest.mark.parametrize("kept", [0, 1])
@@ -216,12 +220,12 @@ def test_an_entry_that_a_snapshot_of_other_entries_replaces_is_lost() -> None:
     before, after = slide(run(cluster=cluster, timeline=[*cut, *proposals(3)], duration="12s"), "8s", "end")
 
     assert [box.is_lost for box in before["m1"]] == [True]
-    assert [box.is_snapshot for box in after["m1"]] == [True]
+    assert [box.is_snapshot for box in after["m1"]] == [True, False]
 
 
 def test_empty_entries_and_uncommitted_changes_of_the_members_have_labels() -> None:
     timeline = [{"at": "1s", "crash": ["m2", "m3"]}, {"at": "2s", "change_members": "m1", "drop": "m3"}]
-    cluster = {"managers": 3, "raft": {"rules": "etcd"}}
+    cluster = {"managers": 3, "only": "raft"}
 
     (logs,) = slide(run(cluster=cluster, timeline=timeline, duration="3s"), "2500ms")
 
@@ -236,6 +240,15 @@ def test_colors_go_by_the_terms_that_occur_and_equal_logs_look_equal() -> None:
 
     assert logs["m1"] == logs["m2"]
     assert len({box.color for box in logs["m1"]}) == len(terms)
+
+
+@pytest.mark.parametrize(("at", "count"), [("2s", 0), ("end", 4)])
+def test_a_commit_that_contradicts_an_earlier_one_is_marked(at: str, count: int) -> None:
+    figure = plots.logs(swarmsim.run(str(SCENARIOS / "figures" / "figure-8.yaml")), at=[at])
+
+    entries = [patch for patch in figure.axes[0].patches if patch.get_label() == "entry"]
+
+    assert sum(same_color(patch.get_edgecolor(), style.VERMILLION) for patch in entries) == count
 
 
 def test_text_on_boxes_has_enough_contrast() -> None:
@@ -271,7 +284,7 @@ def test_a_fold_hides_no_end_no_difference_and_no_commit_index(servers: list[tup
     rows = []
     for lengths, commit in servers:
         terms = [term for term, length in enumerate(lengths, 1) for _ in range(length)]
-        rows.append(LogRow("m", "", 1, LogState(0, dict(enumerate(map(LogEntry, terms), 1)), commit), set()))
+        rows.append(LogRow("m", "", 1, LogState(0, dict(enumerate(map(LogEntry, terms), 1)), commit), set(), set()))
 
     columns = fold(rows)
 
@@ -289,7 +302,8 @@ def test_the_long_logs_of_a_swarm_are_folded() -> None:
 
     (logs,) = slide(result, "end")
 
-    assert len(logs["m2"]) <= 12 < 16 < logs["m2"][-1].last
+    assert len(logs["m2"]) <= 12
+    assert logs["m2"][-1].last > 16
     check_against_servers(result)
 
 

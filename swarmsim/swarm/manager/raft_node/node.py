@@ -71,9 +71,10 @@ class RaftNode(ReadyLoop):
         commit = max(hard_state.commit_index, recovered.snapshot.index if recovered.snapshot is not None else 0)
         event = RaftRestarted(self.node, hard_state.current_term, voted_host, commit, log.last_index, log.last_term())
         entries = log.slice(log.first_index, log.last_index + 1)
-        values, kinds = proposed_values(entries), entry_kinds(entries)
+        term_ends = tuple({entry.term: entry.index for entry in entries}.items())
+        event = event._replace(values=proposed_values(entries), kinds=entry_kinds(entries), term_ends=term_ends)
         given_terms = self.spec.raft.logs.get(self.node, ()) if self.formed else ()
-        out.emit(event._replace(first_index=log.first_index, values=values, given_terms=given_terms, kinds=kinds))
+        out.emit(event._replace(first_index=log.first_index, given_terms=given_terms))
         # Start the ticker at a random phase.
         out.set_timer("tick", 1 + int(out.rng.random() * self.tick))
         if self.formed is not None:
