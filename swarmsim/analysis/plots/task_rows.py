@@ -15,11 +15,12 @@ from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
 from ..history import History
 from ..history.stages import Stage, StoreChange
-from ..history.tasks import TaskHistory
+from ..history.tasks import TaskHistory, with_readable_name
 from .sequence_rows import Arrow, Diagram, Note, Row
 
 CLIENT, STORE = "client", "Raft store"
 LINES = [CLIENT, Stage.API, STORE, Stage.ORCHESTRATOR, Stage.ALLOCATOR, Stage.SCHEDULER, Stage.DISPATCHER, Stage.AGENT]
+MAX_LEADERS = 2  # an earlier new leader is shown only if one of its stages took the task up
 _CAPTION = (
     "Dashed: a stage sees a change in the store. A write is drawn when Raft commits it. "
     "Only the agent's last report is shown."
@@ -39,16 +40,46 @@ _AGENT_NOTES = {
 
 def task_diagram(history: History, task: str, start: Micros = 0, end: Micros | None = None) -> Diagram:
     """Return the diagram of the latest task of this name, or of this service, that was created in the period."""
-    named = [t for t in history.tasks.by_id.values() if task in (t.last.name, t.last.service)]
+    named = [t for t in history.tasks.by_id.values() if task in (t.last.name, t.last.service, _name(history, t.last))]
     in_period = [t for t in named if start <= t.created_at and (end is None or t.created_at <= end)]
     if not in_period:
         when = f" in this period. The last one was created at {named[-1].created_at / 1e6:.3f} s" if named else ""
         return Diagram(f"{task} and the five stages", LINES, [], f"No task {task} was created{when}.")
     creation = _Creation(history, in_period[-1])
-    title = f"{creation.last.name} reaches {creation.last.now.name}. No stage calls the next: each reacts to the store"
+    name = _name(history, creation.last)
+    title = f"{name} reaches {creation.last.now.name}. No stage calls the next: each reacts to the store"
     rows = [row for seq in sorted({*creation.steps, *creation.seen_by}) for row in creation.rows(history.trace[seq])]
     rows.sort(key=lambda row: row.time)  # a command is sent some time before its write
-    return Diagram(title, LINES, rows, _CAPTION)
+    return Diagram(title, LINES, _with_leader_changes(history, rows), _CAPTION)
+
+
+def _name(history: History, task: ev.TaskChanged) -> str:
+    return str(with_readable_name(task, history).name)
+
+
+def _with_leader_changes(history: History, rows: list[Row]) -> list[Row]:
+    """Add the changes of leader. A new leader's stages get no earlier events: they find their work in the store."""
+    gains = [gain for gain in history.trace.of(ev.LeadershipGained) if rows[0].time <= gain.at <= rows[-1].time]
+    shown, moved = {gain.seq: gain for gain in gains[-MAX_LEADERS:]}, list[Row]()
+    for i, row in enumerate(rows):
+        if isinstance(row, Arrow) and row.dashed:
+            later = (r for r in rows[i + 1 :] if (r.line if isinstance(r, Note) else r.source) in row.targets)
+            reaction = next(later, row)
+            if gain := next((g for g in reversed(gains) if row.time <= g.at < reaction.time), None):
+                shown[gain.seq] = gain
+                label = f"{gain.event.node} reads the store: {row.label.removeprefix('sees ')}"
+                row = row._replace(time=gain.at, label=label)
+        moved.append(row)
+    notes, ends = list[Row](), list(history.trace.of(ev.HostCrashed, ev.LeadershipEnded))
+    for gain in shown.values():
+        earlier = [(g.seq, g.event.node) for g in history.trace.of(ev.LeadershipGained) if g.seq < gain.seq]
+        since, old = max(earlier, default=(0, getattr(history.ready, "leader", "")))
+        if end := next((e for e in ends if since < e.seq < gain.seq and e.event.node == old), None):
+            how = "goes down" if type(end.event) is ev.HostCrashed else "steps down"
+            notes.append(Note(end.at, STORE, f"the leader {old} {how}", "off"))
+        notes.append(Note(gain.at, STORE, f"new leader {gain.event.node} starts its stages", "good"))
+    # Of the rows of one moment, a note about the old leader is the last, and one about the new leader the first.
+    return sorted([*moved, *notes], key=lambda row: (row.time, {"good": -1, "off": 1}.get(row.tone, 0)))
 
 
 class _Creation:

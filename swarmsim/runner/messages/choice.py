@@ -5,6 +5,7 @@ from __future__ import annotations
 from swarmsim.analysis.plots.sequence_rows import Diagram
 from swarmsim.analysis.plots.task_rows import task_diagram
 from swarmsim.analysis.report.why import full_name
+from swarmsim.api.specs import ReplicatedJob
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.loader import Scenario
@@ -21,7 +22,9 @@ def check_subject(scenario: Scenario, what: str) -> None:
     if what in PROTOCOLS or known.allows_any_service or what in services:
         return
     service, _, slot = str(what).rpartition(".")
-    if not (service in services and (slot in known.names or (slot.isdecimal() and int(slot) > 0))):
+    spec = scenario.services.get(known.aliases.get(service) or service)
+    first_slot = 0 if spec is None or isinstance(spec.mode, ReplicatedJob) else 1  # the timeline may create a job
+    if not (service in services and (slot in known.names or (slot.isdecimal() and int(slot) >= first_slot))):
         tasks = [f"{service}.1" for service in services]
         choices = f"raft, gossip, or a task such as {tasks[0]}" if tasks else "raft or gossip"
         hint = suggest(str(what), [*PROTOCOLS, *tasks], f"write {choices}")
@@ -38,7 +41,10 @@ def diagram_of(result: RepeatableRun, what: str, start: Micros | None = None, en
         caption = f"Nothing was sent: the run ended at {format_timestamp(result.ended_at, ' s')}."
         return Diagram(f"Messages from {format_timestamp(start, ' s')}", [], [], caption)
     if what not in PROTOCOLS:
-        return task_diagram(history, full_name(history, result.scenario.stack.name, what), start or 0, end)
+        name = what.removesuffix(".0")  # `full_name` would choose the newest task of a job, whatever the period
+        return task_diagram(
+            history, full_name(history, result.scenario.stack.name, name) + what[len(name) :], start or 0, end
+        )
     if start is None:
         start = min((at for at in history.entries.began.values() if at <= end), default=0)
     return protocol_diagram(result, what, start, end)

@@ -11,13 +11,18 @@ from swarmsim.swarm.gossip import messages as gossip
 from swarmsim.swarm.raft import messages as raft
 from swarmsim.text import join_and
 from swarmsim.trace import events as ev
+from .message import ANY, Kind
 
-#: What a message can teach its receiver, besides the statements of gossip. `ANY` is a whole member list or table.
-TERM, COMMIT, ANY = "term", "commit", "any"
-HEARTBEAT = "heartbeat"
 MAX_VALUE_LENGTH = 24
 MAX_ENTRIES = 2  # an AppendEntries with more has only their indexes
-_REFUSALS = {"voted": "already voted", "older log": "your log is older", "old term": "old term"}
+_REFUSALS = {"voted": "no: already voted", "older log": "no, term {}: your log is older"}
+_PROBES: dict[type, tuple[Kind, str]] = {
+    gossip.Ping: (Kind.PING, "ping"),
+    gossip.Ack: (Kind.CONSENT, "ack"),
+    gossip.Nack: (Kind.REFUSAL, "nack"),
+    gossip.StreamPing: (Kind.REQUEST, "ping by TCP"),
+    gossip.StreamAck: (Kind.CONSENT, "ack by TCP"),
+}
 
 
 def indexes(first: int, last: int) -> str:
@@ -28,46 +33,61 @@ def shorten(text: str) -> str:
     return text if len(text) <= MAX_VALUE_LENGTH else text[: MAX_VALUE_LENGTH - 1] + "…"
 
 
-def raft_label(rpc: Any, refusal: str = "") -> str:
-    """Name a Raft message. `refusal` is the rule by which its sender last refused a vote."""
+def name_raft(rpc: Any, target: str, refusal: str) -> tuple[Kind, str]:
+    """Return a Raft message's kind and label. `refusal` is the rule by which its sender last refused a vote."""
     match rpc:
         case raft.RequestVote() | raft.PreVote():
-            return f"{type(rpc).__name__}, term {rpc.term}"
+            return Kind.VOTE_REQUEST, f"{type(rpc).__name__}, term {rpc.term}"
+        case raft.RequestVoteResponse() if rpc.vote_granted:
+            return Kind.CONSENT, f"votes for {target}, term {rpc.term}"
+        case raft.PreVoteResponse() if rpc.vote_granted:
+            return Kind.CONSENT, f"would vote for {target}"
         case raft.RequestVoteResponse() | raft.PreVoteResponse():
-            vote = "vote" if type(rpc) is raft.RequestVoteResponse else "pre-vote"
-            reason = f": {_REFUSALS[refusal]}" if refusal in _REFUSALS else ""
-            return f"{vote} granted" if rpc.vote_granted else f"{vote} refused{reason}"
+            return Kind.REFUSAL, _REFUSALS.get(refusal, "no, term {}").format(rpc.term)
         case raft.AppendEntries() if rpc.entries:
-            suffix = f": {shorten(', '.join(map(_content, rpc.entries)))}" if len(rpc.entries) <= MAX_ENTRIES else ""
-            return f"AppendEntries {indexes(rpc.entries[0].index, rpc.entries[-1].index)}{suffix}"
+            first, last = rpc.entries[0], rpc.entries[-1]
+            values = f", {shorten(', '.join(map(_content, rpc.entries)))}" if len(rpc.entries) <= MAX_ENTRIES else ""
+            return Kind.REQUEST, f"AppendEntries {indexes(first.index, last.index)} ({_terms(rpc.entries)}{values})"
         case raft.AppendEntries() | raft.Heartbeat():
-            return f"{HEARTBEAT} for a read" if getattr(rpc, "context", 0) else HEARTBEAT
+            return (
+                (Kind.REQUEST, "heartbeat for a read") if getattr(rpc, "context", 0) else (Kind.HEARTBEAT, "heartbeat")
+            )
+        case raft.AppendEntriesResponse() if rpc.success:
+            return Kind.CONSENT, f"stored {rpc.index}"
         case raft.AppendEntriesResponse():
-            return f"stored {rpc.index}" if rpc.success else f"refused: no match at {rpc.index}"
+            return Kind.REFUSAL, f"refused: no match at {rpc.index}"
         case raft.HeartbeatResponse():
-            return "still your follower" if rpc.context else "reply"
+            return (Kind.CONSENT, "still your follower") if rpc.context else (Kind.REPLY, "reply")
         case raft.InstallSnapshot():
-            return f"InstallSnapshot, up to {rpc.snapshot.index}"
-    return type(rpc).__name__
+            return Kind.REQUEST, f"InstallSnapshot, up to {rpc.snapshot.index}"
+    return Kind.CONSENT if type(rpc) in raft.RESPONSES else Kind.REQUEST, type(rpc).__name__
+
+
+def _terms(entries: tuple[raft.Entry, ...]) -> str:
+    first, *later = dict.fromkeys(entry.term for entry in entries)
+    if not later:
+        return f"term {first}"
+    return f"terms {first}, {later[0]}" if len(later) == 1 else f"terms {first}–{later[-1]}"
+
+
+def previous_entry(rpc: raft.AppendEntries) -> str:
+    """Name the entry that the follower must have."""
+    return f"after {rpc.prev_log_index} (term {rpc.prev_log_term})" if rpc.prev_log_index else "from the start"
 
 
 def _content(entry: raft.Entry) -> str:
     return f"“{entry.data}”" if isinstance(entry.data, str) else describe_entry(entry) or "no-op"
 
 
-def gossip_label(body: Any) -> str:
+def name_gossip(body: Any) -> tuple[Kind, str]:
     match body:
         case gossip.IndirectPing():
-            return f"ping-req: try {body.target}"
-        case gossip.Ping() | gossip.Ack() | gossip.Nack():
-            return type(body).__name__.lower()
-        case gossip.StreamPing() | gossip.StreamAck():
-            return f"{type(body).__name__.removeprefix('Stream').lower()} by TCP"
+            return Kind.REQUEST, f"ping-req: try {body.target}"
         case gossip.Packet():
-            return "gossip"
+            return Kind.REQUEST, "gossip"
         case gossip.BulkSync() | gossip.BulkSyncRequest():
-            return "sync of routes"
-    return "sync of members"
+            return Kind.REQUEST, "sync of routes"
+    return _PROBES.get(type(body), (Kind.REQUEST, "sync of members"))
 
 
 def gossip_news(body: Any) -> tuple[str, ...]:
@@ -106,7 +126,7 @@ def fault_notes(at: Micros, event: Any) -> list[Note]:
         case ev.HostCrashed():
             return [Note(at, event.node, "loses power" if event.how == "power" else "stops", "off")]
         case ev.HostStarted():
-            return [Note(at, event.node, "restarts", "on")]
+            return [Note(at, event.node, "restarts")]
         case ev.FaultStarted() if not event.off and not event.tasks:
             return [Note(at, node, fault_label(event), "bad") for node in event.nodes]
         case ev.FaultEnded() if not event.off:
@@ -118,11 +138,9 @@ def raft_note(at: Micros, event: Any) -> Note | None:
     """Return the note for a Raft event whose words do not depend on earlier events."""
     match event:
         case ev.BecameCandidate():
-            return Note(at, event.node, f"candidate, term {event.term}", "doubt")
+            return Note(at, event.node, f"candidate, term {event.term}: own vote", "doubt")
         case ev.BecamePreCandidate():
             return Note(at, event.node, "pre-candidate", "doubt")
-        case ev.BecameLeader():
-            return Note(at, event.node, f"leader, term {event.term}", "good")
         case ev.SteppedDown():
             return Note(
                 at, event.node, f"steps down: {f'saw term {event.peer_term}' if event.peer else event.why}", "bad"
@@ -132,5 +150,5 @@ def raft_note(at: Micros, event: Any) -> Note | None:
         case ev.SnapshotInstalled():
             return Note(at, event.node, f"installs snapshot up to {event.index}", "good")
         case ev.ReadAnswered():
-            return Note(at, event.node, f"answers as of index {event.index}", "good")
+            return Note(at, event.node, f"answers as of index {event.index}")
     return None

@@ -8,17 +8,33 @@ from typing import Protocol
 
 from swarmsim.analysis.checks.result import RunResult
 from swarmsim.analysis.history import History
-from swarmsim.analysis.plots.sequence_rows import MAX_ROWS, Arrow, Diagram, Note, Row
+from swarmsim.analysis.history.nodes import NodeHistory
+from swarmsim.analysis.plots.sequence_rows import (
+    MAX_HEIGHT,
+    MAX_ROWS,
+    Arrow,
+    Diagram,
+    End,
+    Note,
+    Phase,
+    Row,
+    Tone,
+    stack,
+)
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_length, format_timestamp, join_commas
 from swarmsim.trace import events as ev
 from swarmsim.world.cluster import Cluster
+from .gossip_log import GossipLog
 from .labels import fault_label
-from .log import GossipLog, Message, MessageLog, RaftLog
+from .log import MessageLog
+from .message import Fate, Kind, Message
+from .raft_log import RaftLog
 
 MAX_LINES = 8
-#: An arrow is level, so the label of a message that takes longer than this says so.
+#: Time is not to scale, so the label of a message that takes longer than this says so.
 LONG_DELAY: Micros = 200_000
+_TONES: dict[Kind, Tone] = {Kind.CONSENT: "good", Kind.REFUSAL: "bad", Kind.HEARTBEAT: "off", Kind.REPLY: "off"}
 SKIPPED = "Messages in idle time are skipped, unless the scenario has `probes: exact`."
 LEFT_OUT = {
     "raft": "Left out: heartbeats that change nothing, and repeats of a lost message.",
@@ -39,47 +55,75 @@ def protocol_diagram(result: RepeatableRun, protocol: str, start: Micros, end: M
     if protocol == "gossip" and result.history.is_raft_only:
         return Diagram(title, [], [], "Nothing was sent: this cluster runs only Raft.")
     log = RaftLog(start, end) if protocol == "raft" else GossipLog(start, end)
+    violations = sorted({broken for verdict in result.verdicts for broken in verdict.broken if broken.seq})
+    for broken in violations:
+        event = result.trace[broken.seq].event
+        names = log.violations.setdefault((broken.at, type(event), getattr(event, "node", "")), [])
+        names += [broken.property] if broken.property not in names else []
     if not result.repeat_observed(log.attach, gossip=protocol == "gossip"):
         return Diagram(title, [], [], "The messages are not known, because this run cannot be repeated exactly.")
     nodes = [node for node in result.cluster.hosts if node in log.nodes]
     lines = _busiest(nodes, _rows(log, nodes)[:MAX_ROWS])
-    rows, next_start = _first_page(_rows(log, lines))
+    rows, next_start = _first_page(_rows(log, lines), start)
     rows, excess = rows[:MAX_ROWS], len(rows) - MAX_ROWS  # a single moment can have too many
     if next_start is None and log.end < end:
         next_start = log.end + 1
-    off, leader = _state_before(result.history, start)
-    caption = _caption(result, log, rows, len(nodes) - len(lines))
+    last = log.end if next_start is None else next_start - 1
+    rows = [_until(last, row) for row in rows]
+    caption = _caption(result, log, rows, last, len(nodes) - len(lines))
     caption += f" {count_of(excess, 'more row')} of this moment did not fit." if excess > 0 else ""
-    title += f", when {leader} is the leader" if leader and protocol == "raft" else ""
-    return Diagram(title, lines, rows, caption, next_start, tuple(node for node in lines if node in off))
+    marked = {row.time for row in rows if row.tone == "violation"}
+    if first := next((broken for broken in violations if broken.at in marked), None):
+        caption = f"Violation: {first.text.removesuffix('.')}. {caption}"
+    phases = {node: _phases(result.history, node, start, last, protocol == "raft") for node in lines}
+    return Diagram(title, lines, rows, caption, next_start, phases)
 
 
 def _rows(log: MessageLog, lines: list[str]) -> list[Row]:
-    """Return the rows of the period that concern these lines."""
+    """Return the rows of the period that concern these lines. First come the earlier messages that arrive in it."""
     shown, rows = set(lines), list[Row]()
-    for item in log.items:
-        if not log.start <= item.time <= log.end:
-            continue
-        if isinstance(item, Message):
-            is_news_to_others = item.learners and not (item.learners & shown or item.matters or item.probe)
+    fates: dict[Message, dict[str, tuple[int, Fate]]] = {}
+    for order, item in enumerate(log.items):
+        if isinstance(item, Fate):
+            fates.setdefault(item.message, {})[item.target] = order, item
+    for order, item in enumerate(log.items):
+        if isinstance(item, Message) and item.time <= log.end:
+            is_news_to_others = item.learners and not (item.learners & shown or item.matters or item.content.probe)
             if item.is_shown and item.source in shown and not is_news_to_others:
-                rows += _arrows(item, shown)
-        elif item.line in shown:
+                rows += _arrows(item, order, fates.get(item, {}), shown, log)
+        elif isinstance(item, Note) and item.line in shown and log.start <= item.time <= log.end:
             source = log.news_sources.get((item.time, item.line), item.line)
-            rows.append(item if source in shown else item._replace(label=f"{item.label} (from {source})"))
-    return rows
+            rows.append(item._replace(label=item.label + ("" if source in shown else f" (from {source})"), order=order))
+    earlier = sum(row.time < log.start for row in rows)
+    return rows[max(0, earlier - MAX_ROWS // 2) :]  # the page must have room to get further
 
 
-def _arrows(message: Message, shown: set[str]) -> list[Arrow]:
-    """Return the message's arrow, if it has one. It lacks the targets that it is still on its way to at the end."""
-    label = message.label
+def _arrows(
+    message: Message, order: int, fates: dict[str, tuple[int, Fate]], shown: set[str], log: MessageLog
+) -> list[Arrow]:
+    """Return the message's arrow, if it has one."""
+    label, kind = message.content.label, message.content.kind
     if news := [text for text in message.taught if text]:
         label += f": {join_commas(news, 2)}"
     if message.delay > LONG_DELAY:
         label += f" (takes {format_length(message.delay)})"
-    targets = tuple(node for node in message.targets if node in message.delivered and node in shown)
-    lost = tuple(node for node in targets if not message.delivered[node])
-    return [Arrow(message.time, message.source, targets, label, lost, message.is_answer)] if targets else []
+    targets = tuple(node for node in message.targets if node in shown)
+    ends = {node: End(fate.time, place) for node, (place, fate) in fates.items() if node in shown}
+    lost = tuple(node for node in targets if node in fates and not fates[node][1].is_delivered)
+    if message.time < log.start:
+        targets = tuple(node for node, end in ends.items() if log.start <= end.time <= log.end and node not in lost)
+        label, lost, ends = f"earlier: {label}", (), {node: ends[node] for node in targets}
+    is_answer = kind in (Kind.CONSENT, Kind.REFUSAL, Kind.REPLY)
+    arrow = Arrow(message.time, message.source, targets, label, lost, is_answer, _TONES.get(kind, "plain"), order, ends)
+    return [arrow] if targets else []
+
+
+def _until(last: Micros, row: Row) -> Row:
+    """Remove the ends that come after the page."""
+    if isinstance(row, Note) or row.ends is None:
+        return row
+    ends = {node: end for node, end in row.ends.items() if end.time <= last}
+    return row._replace(ends=ends, lost=tuple(node for node in row.lost if node in ends))
 
 
 def _busiest(nodes: list[str], rows: list[Row]) -> list[str]:
@@ -88,11 +132,21 @@ def _busiest(nodes: list[str], rows: list[Row]) -> list[str]:
     return [node for node in nodes if node in chosen]
 
 
-def _first_page(rows: list[Row]) -> tuple[list[Row], Micros | None]:
-    """Return the rows that fit, and the start of the next page. A page ends between two moments."""
-    if len(rows) <= MAX_ROWS:
+def _first_page(rows: list[Row], start: Micros) -> tuple[list[Row], Micros | None]:
+    """Return the rows that fit, and the start of the next page.
+
+    A page ends between two moments. Among its last rows, it chooses a place where the fewest messages are on their way.
+    """
+    count = min(len(rows), MAX_ROWS)
+    while stack(rows[:count])[2] > MAX_HEIGHT:
+        count -= 1
+    if count == len(rows):
         return rows, None
-    page = [row for row in rows if row.time < rows[MAX_ROWS].time] or [r for r in rows if r.time == rows[0].time]
+    ends = [(row.time, end.time) for row in rows[:count] if isinstance(row, Arrow) for end in (row.ends or {}).values()]
+    cuts = (row.time for row in reversed(rows[count - count // 6 : count + 1]))
+    cut = min(cuts, key=lambda time: sum(sent < time <= due for sent, due in ends))
+    first_moment = next((row.time for row in rows if row.time >= start), start)
+    page = [row for row in rows if row.time < cut or row.time <= first_moment]
     if len(page) == len(rows):
         return rows, None
     following = rows[len(page)].time
@@ -100,25 +154,20 @@ def _first_page(rows: list[Row]) -> tuple[list[Row], Micros | None]:
     return page, rounded if rounded > page[-1].time else following
 
 
-def _state_before(history: History, start: Micros) -> tuple[set[str], str]:
-    """Return the hosts that are off just before `start`, and the latest leader if it still leads."""
-    off, leader = set(), getattr(history.ready, "leader", "")
-    for recorded in history.trace.events:
-        event = recorded.event
-        if recorded.at >= start:
-            break
-        if isinstance(event, ev.HostCrashed):
-            off.add(event.node)
-        elif isinstance(event, ev.HostStarted):
-            off.discard(event.node)
-        elif isinstance(event, ev.BecameLeader):
-            leader = event.node
-        if isinstance(event, ev.HostCrashed | ev.SteppedDown) and event.node == leader:
-            leader = ""
-    return off, leader
+def _phases(history: History, name: str, start: Micros, end: Micros, has_roles: bool) -> list[Phase]:
+    """Return a node's state just before `start`, and each change of it until `end`."""
+    node, partitions = history.nodes.by_name.get(name, NodeHistory(name)), history.reachability.partitions
+    changes = {*node.on.times, *node.role.times, *node.term.times, *(at for at, _ in partitions.changes)}
+    phases: list[Phase] = []
+    for at in [max(0, start - 1), *sorted(at for at in changes if start <= at <= end)]:
+        role, term = (node.role.at(at).value or "not a member", node.term.at(at)) if has_roles else ("", 0)
+        if role == "candidate" and start == 0 and not phases:  # it campaigns at 0 s, which the first rows show
+            role, term = "follower", term - 1
+        phases.append(Phase(at, role if node.on.at(at) else "off", term, name in partitions.at(at).cut_off))
+    return phases
 
 
-def _caption(result: RepeatableRun, log: MessageLog, rows: list[Row], hidden_nodes: int) -> str:
+def _caption(result: RepeatableRun, log: MessageLog, rows: list[Row], end: Micros, hidden_nodes: int) -> str:
     faults = [
         f"{join_commas(action.nodes)}: {fault_label(action.event)}"
         for action in result.history.entries.actions
@@ -126,19 +175,22 @@ def _caption(result: RepeatableRun, log: MessageLog, rows: list[Row], hidden_nod
         if action.at < log.start and (action.ended_at is None or action.ended_at > log.start)
     ]
     texts = [f"In effect at the start: {join_commas(faults, 2)}."] if faults else []
-    end = rows[-1].time if len(rows) >= MAX_ROWS else log.end
     arrows = [row for row in rows if isinstance(row, Arrow)]
+    if arrows:
+        texts.append("Time is not to scale.")
     if any(arrow.lost for arrow in arrows):
         texts.append("A cross: not delivered.")
+    if any(len(arrow.ends or ()) < len(arrow.targets) for arrow in arrows):
+        texts.append("No arrowhead: still on its way.")
     if log.sent_count:
         texts.append(LEFT_OUT[log.machine])
-    is_planned = (i.is_planned and i.taught for i in log.items if isinstance(i, Message) and log.start <= i.time <= end)
+    messages = (item for item in log.items if isinstance(item, Message) and log.start <= item.time <= end)
     if not arrows:
         until = format_timestamp(end, " s")
         texts.insert(0, f"{'Only routine messages were' if log.sent_count else 'Nothing was'} sent until {until}.")
     if not (result.cluster.network.exact or result.cluster.network.lossy):
         texts.append("Messages in idle time are skipped." if arrows else SKIPPED)
-    if any(is_planned):
+    if any(message.content.is_planned and message.taught for message in messages):
         texts.append("Some rumours are drawn straight from their origin.")
     if hidden_nodes:
         texts.append(f"Not shown: {count_of(hidden_nodes, 'other node')}.")

@@ -8,7 +8,7 @@ import swarmsim
 from swarmsim.analysis.history import History
 from swarmsim.analysis.plots.sequence_rows import MAX_ROWS, Arrow, Diagram, Note
 from swarmsim.analysis.plots.task_rows import STORE, task_diagram
-from swarmsim.trace.events import NodeChanged, TaskChanged
+from swarmsim.trace.events import LeadershipGained, NodeChanged, TaskChanged
 
 ON_W1 = {"placement": {"constraints": ["node.hostname==w1"]}}
 ON_SSD = {"placement": {"constraints": ["node.labels.disk==ssd"]}}
@@ -134,3 +134,19 @@ def test_only_the_client_and_the_agent_bypass_the_store(name: str) -> None:
         assert direct <= {frozenset(("client", "API")), frozenset(("dispatcher", "agent"))}
         assert 0 < len(diagram.rows) <= MAX_ROWS
         assert diagram.rows == sorted(diagram.rows, key=lambda row: row.time)
+
+
+def test_the_orchestrator_of_a_new_leader_reads_what_the_old_one_never_saw() -> None:
+    crash = {"when": {"event": "ServiceChanged", "replicas": 2}, "crash": "leader"}
+    timeline = [{"at": "10s", "scale": "web", "replicas": 2}, crash]
+    scenario = swarmsim.Scenario(cluster={"managers": 3}, services={"web": {"image": "web:1"}}, timeline=timeline)
+    history = swarmsim.run(scenario, seed=1).history
+    *_, gain = history.trace.of(LeadershipGained)
+
+    _, _, down, elected, read, write, *_ = task_diagram(history, "web.2").rows
+
+    assert (down.time // 1_000_000, down.tone, "m1" in down.label) == (10, "off", True)
+    assert (elected.time, gain.event.node in elected.label) == (gain.at, True)
+    assert isinstance(read, Arrow)
+    assert (read.time, read.targets, write.label) == (gain.at, ("orchestrator",), "writes task NEW")
+    assert not any(row.tone in ("off", "good") for row in task_diagram(history, "web.1").rows)

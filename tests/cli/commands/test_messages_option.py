@@ -30,6 +30,14 @@ def test_a_period_can_start_at_an_anchor(command: Command) -> None:
     assert "from 6.000 s" in title_of("a.svg")
 
 
+def test_the_first_task_of_a_job_is_in_slot_0(command: Command) -> None:
+    job = "{image: migrate, x-sim: {run: 5s}, deploy: {mode: replicated-job}}"
+    Path("job.yaml").write_text(f"cluster: {{managers: 1}}\nservices: {{migrate: {job}}}", encoding="utf-8")
+
+    assert command("run job.yaml -q -o a.svg --messages migrate.0").code == 0
+    assert title_of("a.svg").startswith("migrate.0 reaches RUNNING")
+
+
 def test_an_idle_period_says_that_messages_were_skipped(command: Command) -> None:
     ran = command("run worker-crash -q -o a.svg --messages raft@55s+2s")
 
