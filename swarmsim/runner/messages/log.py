@@ -10,8 +10,9 @@ from abc import ABC, abstractmethod
 from functools import partial
 from typing import Any
 
-from swarmsim.analysis.plots.sequence_rows import Note
+from swarmsim.analysis.plots.sequence_rows import MAX_ROWS, Note
 from swarmsim.api.values import Micros
+from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import Cluster
 from swarmsim.world.sim.network import Packet
 from . import labels
@@ -19,8 +20,16 @@ from .message import ANY, Content, Fate, Message
 
 #: The log listens this much before and after its period, to know the whole of each exchange. No probe takes longer.
 MARGIN: Micros = 10_000_000
-#: The log is pruned whenever it has grown by this many items, and ends when it has this many to show.
+#: The log is pruned whenever it has grown by this many items. It ends when it has enough to fill a page.
 MAX_ITEMS = 2_000
+MAX_LINES = 8  # a diagram leaves out the other nodes
+
+
+class Finished(BaseException):
+    """Ends the repetition. It is not an `Exception`, which could be blamed on a user's component."""
+
+    def __init__(self, trace: Trace) -> None:
+        self.trace = trace
 
 
 class MessageLog(ABC):
@@ -59,8 +68,7 @@ class MessageLog(ABC):
                 self._poll(node)
             self.items = [item for item in self.items if item.time >= self.start]
         if cluster.env.now > self.end + MARGIN:
-            cluster.network.observer = None
-            return
+            raise Finished(cluster.trace)
         self._read_events()
         for node in list(self._unread):
             self._poll(node)
@@ -77,7 +85,9 @@ class MessageLog(ABC):
         self.items = [i for i in self.items if isinstance(i, Note) or (i.message if isinstance(i, Fate) else i) in kept]
         self.news_sources = {key: node for key, node in self.news_sources.items() if self.start <= key[0] <= self.end}
         self._prune_at = 2 * len(self.items) + MAX_ITEMS
-        if sum(self.start <= item.time < settled for item in self.items) >= MAX_ITEMS:
+        rows = (i for i in self.items if isinstance(i, Note) or (isinstance(i, Message) and i.is_shown))
+        enough = MAX_ROWS if len(self.nodes) <= MAX_LINES else MAX_ITEMS // 2
+        if sum(self.start <= row.time < settled for row in rows) > enough:
             self.end = min(self.end, settled)
 
     def _driver(self, node: str) -> Any:

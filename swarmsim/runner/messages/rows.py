@@ -24,14 +24,14 @@ from swarmsim.analysis.plots.sequence_rows import (
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_length, format_timestamp, join_commas
 from swarmsim.trace import events as ev
+from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import Cluster
 from .gossip_log import GossipLog
 from .labels import fault_label
-from .log import MessageLog
+from .log import MARGIN, MAX_LINES, Finished, MessageLog
 from .message import Fate, Kind, Message
 from .raft_log import RaftLog
 
-MAX_LINES = 8
 #: Time is not to scale, so the label of a message that takes longer than this says so.
 LONG_DELAY: Micros = 200_000
 _TONES: dict[Kind, Tone] = {Kind.CONSENT: "good", Kind.REFUSAL: "bad", Kind.HEARTBEAT: "off", Kind.REPLY: "off"}
@@ -60,7 +60,7 @@ def protocol_diagram(result: RepeatableRun, protocol: str, start: Micros, end: M
         event = result.trace[broken.seq].event
         names = log.violations.setdefault((broken.at, type(event), getattr(event, "node", "")), [])
         names += [broken.property] if broken.property not in names else []
-    if not result.repeat_observed(log.attach, gossip=protocol == "gossip"):
+    if not observe(result, log):
         return Diagram(title, [], [], "The messages are not known, because this run cannot be repeated exactly.")
     nodes = [node for node in result.cluster.hosts if node in log.nodes]
     lines = _busiest(nodes, _rows(log, nodes)[:MAX_ROWS])
@@ -77,6 +77,19 @@ def protocol_diagram(result: RepeatableRun, protocol: str, start: Micros, end: M
         caption = f"Violation: {first.text.removesuffix('.')}. {caption}"
     phases = {node: _phases(result.history, node, start, last, protocol == "raft") for node in lines}
     return Diagram(title, lines, rows, caption, next_start, phases)
+
+
+def observe(result: RepeatableRun, log: MessageLog) -> bool:
+    """Repeat the run for as long as the log needs it. Return whether the repetition was the same that far."""
+    try:
+        return result.repeat_observed(log.attach, gossip=log.machine == "gossip")
+    except Finished as finished:
+        return _outline(finished.trace, log.end + MARGIN) == _outline(result.trace, log.end + MARGIN)
+
+
+def _outline(trace: Trace, end: Micros) -> list[tuple[Micros, type]]:
+    """Return the time and type of the events in the digest. Their details may be amended after `end`."""
+    return [(r.at, type(r.event)) for r in trace.events if r.at <= end and type(r.event) not in ev.UNHASHED_EVENTS]
 
 
 def _rows(log: MessageLog, lines: list[str]) -> list[Row]:
@@ -133,20 +146,14 @@ def _busiest(nodes: list[str], rows: list[Row]) -> list[str]:
 
 
 def _first_page(rows: list[Row], start: Micros) -> tuple[list[Row], Micros | None]:
-    """Return the rows that fit, and the start of the next page.
-
-    A page ends between two moments. Among its last rows, it chooses a place where the fewest messages are on their way.
-    """
+    """Return the rows that fit, and the start of the next page. A page ends between two moments."""
     count = min(len(rows), MAX_ROWS)
     while stack(rows[:count])[2] > MAX_HEIGHT:
         count -= 1
     if count == len(rows):
         return rows, None
-    ends = [(row.time, end.time) for row in rows[:count] if isinstance(row, Arrow) for end in (row.ends or {}).values()]
-    cuts = (row.time for row in reversed(rows[count - count // 6 : count + 1]))
-    cut = min(cuts, key=lambda time: sum(sent < time <= due for sent, due in ends))
     first_moment = next((row.time for row in rows if row.time >= start), start)
-    page = [row for row in rows if row.time < cut or row.time <= first_moment]
+    page = [row for row in rows if row.time < rows[count].time or row.time <= first_moment]
     if len(page) == len(rows):
         return rows, None
     following = rows[len(page)].time

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from functools import cache
 from itertools import combinations
 from pathlib import Path
@@ -21,6 +22,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.runner.messages.choice import diagram_of
 from swarmsim.runner.messages.log import MARGIN, MAX_ITEMS
 from swarmsim.runner.messages.raft_log import RaftLog
+from swarmsim.runner.messages.rows import observe
 from swarmsim.runner.result import Result
 from swarmsim.trace import events as ev
 
@@ -39,7 +41,7 @@ def shipped() -> list[Any]:
     cases = []
     for path in sorted(SCENARIOS.rglob("*.yaml")):
         name = path.relative_to(SCENARIOS).with_suffix("").as_posix()
-        is_raft = "raft" in name or re.search(r"only: raft|raft: textbook", path.read_text(encoding="utf-8"))
+        is_raft = "raft" in name or re.search(r"only: raft|: textbook", path.read_text(encoding="utf-8"))
         if is_raft or "gossip" in name or name in ("leader-crash", "partition-leader", "worker-crash"):
             what = "gossip" if "gossip" in name or name == "worker-crash" else "raft"
             marks = [] if name in (REPAIR, SPLIT_VOTE, REFUTATION, "worker-crash") else [pytest.mark.nightly]
@@ -365,6 +367,16 @@ def test_the_next_page_continues_without_a_gap_or_a_repetition() -> None:
     assert across[-1][0] >= later[0].time
 
 
+def test_the_repetition_ends_soon_after_the_page_is_full_and_must_be_the_same_run(tmp_path: Path) -> None:
+    cluster = "cluster: {managers: 5, probes: exact, raft: {rules: textbook, elected: false}}\nduration: 60s\n"
+    result = run_text(tmp_path, cluster + "timeline: [{at: 1s, crash: leader}]")
+    log = RaftLog(0, result.ended_at)
+
+    assert observe(result, log)
+    assert log.end < 20_000_000
+    assert not observe(replace(result, seed=result.seed + 1), RaftLog(0, 1_000_000))
+
+
 def test_a_large_cluster_shows_its_eight_busiest_nodes(tmp_path: Path) -> None:
     result = run_text(tmp_path, "cluster: {managers: 3, workers: 17}\nduration: 30s\ntimeline: [{at: 5s, crash: w16}]")
     diagram = diagram_of(result, "gossip")
@@ -379,7 +391,7 @@ def test_a_late_period_keeps_no_earlier_messages_and_few_routine_ones(tmp_path: 
     cluster = "cluster: {managers: 3, only: raft, probes: exact}\nduration: 20m\n"
     result, log = run_text(tmp_path, cluster + "timeline: [{at: 19m, crash: m1}]"), RaftLog(300_000_000, 1_200_000_000)
 
-    assert result.repeat_observed(log.attach)
+    assert observe(result, log)
     assert min(item.time for item in log.items) >= log.start - MARGIN
     assert len(log.items) < 1.5 * MAX_ITEMS < log.sent_count
     assert "leader, term 3: 2 of 3 votes" in labels(diagram_of(result, "raft", log.start).rows)
