@@ -91,8 +91,8 @@ def stack(rows: Sequence[Row]) -> tuple[list[float], dict[int, float], float]:
             taken[name] += 1
             continue
         row = rows[len(row_places)]
-        if isinstance(row, Note) and taken[row.line]:
-            height += 0.25  # the box must not hide the arrowhead
+        if isinstance(row, Note) and taken:
+            height += 0.25  # the box must not touch an arrowhead or a cross
         row_places.append(height + 0.5)
         border = height = height + 1 + (row.drop if isinstance(row, Arrow) else 0)
         taken.clear()

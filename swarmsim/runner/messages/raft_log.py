@@ -161,6 +161,7 @@ class RaftLog(MessageLog):
             case ev.RaftRestarted():
                 self._last_index[event.node] = event.last_index
                 self._states.pop(event.node, None)
+                note = Note(at, event.node, f"follower, term {event.term}") if at and event.term else None
                 self._terms[event.node] = event.term
             case ev.SnapshotInstalled():
                 self._last_index[event.node] = event.index

@@ -291,6 +291,12 @@ def test_a_line_follows_its_role_from_a_campaign_at_the_start_to_a_crash() -> No
     ]
 
 
+def test_a_restarted_server_shows_its_term() -> None:
+    result = textbook({"at": "1s", "crash": "m2", "for": "1s"}, managers=3)
+
+    assert story(result, "m2", 2_000_000)[:2] == ["notes restarts", "notes follower, term 1"]
+
+
 def test_a_message_that_is_on_its_way_is_on_both_pages() -> None:
     result = textbook({"at": "1s", "propose": "m1", "value": "x"}, managers=3)
     before, after = diagram_of(result, "raft", 1_000_000, 1_001_000), diagram_of(result, "raft", 1_001_000)
