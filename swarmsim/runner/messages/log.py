@@ -16,7 +16,7 @@ from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import Cluster
 from swarmsim.world.sim.network import Packet
 from . import labels
-from .message import ANY, Content, Fate, Message
+from .message import ANY, Content, Message, Outcome
 
 #: The log listens this much before and after its period, to know the whole of each exchange. No probe takes longer.
 MARGIN: Micros = 10_000_000
@@ -39,7 +39,7 @@ class MessageLog(ABC):
 
     def __init__(self, start: Micros, end: Micros) -> None:
         self.start, self.end = start, end
-        self.items: list[Message | Fate | Note] = []  # in the order in which they happened
+        self.items: list[Message | Outcome | Note] = []  # in the order in which they happened
         self.violations: dict[tuple[Micros, type, str], list[str]] = {}  # by an event's time, type and node
         self.news_sources: dict[tuple[Micros, str], str] = {}  # by time and node: from whom it learned something
         self.sent_count = 0
@@ -82,7 +82,9 @@ class MessageLog(ABC):
     def _prune(self, settled: Micros) -> None:
         """Forget the routine messages before `settled`, and end the log there if it is full."""
         kept = {i for i in self.items if isinstance(i, Message) and (i.is_shown or i.is_open(settled))}
-        self.items = [i for i in self.items if isinstance(i, Note) or (i.message if isinstance(i, Fate) else i) in kept]
+        self.items = [
+            i for i in self.items if isinstance(i, Note) or (i.message if isinstance(i, Outcome) else i) in kept
+        ]
         self.news_sources = {key: node for key, node in self.news_sources.items() if self.start <= key[0] <= self.end}
         self._prune_at = 2 * len(self.items) + MAX_ITEMS
         rows = (i for i in self.items if isinstance(i, Note) or (isinstance(i, Message) and i.is_shown))
@@ -170,7 +172,7 @@ class MessageLog(ABC):
         self._settle(message, node, is_delivered)
 
     def _settle(self, message: Message, target: str, is_delivered: bool) -> None:
-        self.items.append(Fate(self._cluster.env.now, message, target, is_delivered))
+        self.items.append(Outcome(self._cluster.env.now, message, target, is_delivered))
 
     # -- the protocol --
     @abstractmethod

@@ -60,7 +60,7 @@ class Message:
         return self.matters or bool(self.taught) or (probe is not None and probe.matters)
 
 
-class Fate(NamedTuple):
+class Outcome(NamedTuple):
     """The moment at which a message reaches one of its targets, or is lost."""
 
     time: Micros

@@ -16,7 +16,7 @@ from swarmsim.trace import events as ev
 from swarmsim.world.sim.network import ANSWER, CALL, Packet
 from . import labels
 from .log import MessageLog
-from .message import COMMIT, TERM, Content, Fate, Kind, Message
+from .message import COMMIT, TERM, Content, Kind, Message, Outcome
 
 Link = tuple[str, str]  # the sender and the receiver
 
@@ -47,7 +47,9 @@ class RaftLog(MessageLog):
         self._ending_at: dict[tuple[Link, int], Message] = {}  # unanswered requests, by their last index
         self._following: dict[tuple[Link, int], tuple[Message, str]] = {}  # and by the entry that they follow
         self._repairs: set[Link] = set()  # where the follower's last answer was that the logs do not match
-        self._checks: dict[tuple[str, int], Fate] = {}  # by a voter and its call: the request that waits for the call
+        self._checks: dict[
+            tuple[str, int], Outcome
+        ] = {}  # by a voter and its call: the request that waits for the call
 
     def sent(self, packet: Packet, delay: Micros, arrives: bool) -> None:
         """SwarmKit's Raft sees a RequestVote only once its sender has passed a health check, so it arrives then."""
@@ -64,11 +66,11 @@ class RaftLog(MessageLog):
         unread = (m for m in self._unread.get(voter, ()) if m.source == candidate)
         requests = [message for message in unread if message.content.kind is Kind.VOTE_REQUEST]
         for i, item in enumerate(self.items):
-            if isinstance(item, Fate) and item.is_delivered and item.target == voter and item.message in requests:
+            if isinstance(item, Outcome) and item.is_delivered and item.target == voter and item.message in requests:
                 self.items[i] = self._checks[voter, call] = item._replace(is_delivered=False)
                 return
 
-    def _release_request(self, held: Fate, answer: Any) -> None:
+    def _release_request(self, held: Outcome, answer: Any) -> None:
         if (driver := self._driver(held.target)) and driver.is_awaiting(answer.body[0]):
             self.items = [item for item in self.items if item is not held]
             self._arrive(held.message, answer)

@@ -29,7 +29,7 @@ from swarmsim.world.cluster import Cluster
 from .gossip_log import GossipLog
 from .labels import fault_label
 from .log import MARGIN, MAX_LINES, Finished, MessageLog
-from .message import Fate, Kind, Message
+from .message import Kind, Message, Outcome
 from .raft_log import RaftLog
 
 #: Time is not to scale, so the label of a message that takes longer than this says so.
@@ -95,15 +95,15 @@ def _outline(trace: Trace, end: Micros) -> list[tuple[Micros, type]]:
 def _rows(log: MessageLog, lines: list[str]) -> list[Row]:
     """Return the rows of the period that concern these lines. First come the earlier messages that arrive in it."""
     shown, rows = set(lines), list[Row]()
-    fates: dict[Message, dict[str, tuple[int, Fate]]] = {}
+    outcomes: dict[Message, dict[str, tuple[int, Outcome]]] = {}
     for order, item in enumerate(log.items):
-        if isinstance(item, Fate):
-            fates.setdefault(item.message, {})[item.target] = order, item
+        if isinstance(item, Outcome):
+            outcomes.setdefault(item.message, {})[item.target] = order, item
     for order, item in enumerate(log.items):
         if isinstance(item, Message) and item.time <= log.end:
             is_news_to_others = item.learners and not (item.learners & shown or item.matters or item.content.probe)
             if item.is_shown and item.source in shown and not is_news_to_others:
-                rows += _arrows(item, order, fates.get(item, {}), shown, log)
+                rows += _arrows(item, order, outcomes.get(item, {}), shown, log)
         elif isinstance(item, Note) and item.line in shown and log.start <= item.time <= log.end:
             source = log.news_sources.get((item.time, item.line), item.line)
             rows.append(item._replace(label=item.label + ("" if source in shown else f" (from {source})"), order=order))
@@ -112,7 +112,7 @@ def _rows(log: MessageLog, lines: list[str]) -> list[Row]:
 
 
 def _arrows(
-    message: Message, order: int, fates: dict[str, tuple[int, Fate]], shown: set[str], log: MessageLog
+    message: Message, order: int, outcomes: dict[str, tuple[int, Outcome]], shown: set[str], log: MessageLog
 ) -> list[Arrow]:
     """Return the message's arrow, if it has one."""
     label, kind = message.content.label, message.content.kind
@@ -121,8 +121,8 @@ def _arrows(
     if message.delay > LONG_DELAY:
         label += f" (takes {format_length(message.delay)})"
     targets = tuple(node for node in message.targets if node in shown)
-    ends = {node: End(fate.time, place) for node, (place, fate) in fates.items() if node in shown}
-    lost = tuple(node for node in targets if node in fates and not fates[node][1].is_delivered)
+    ends = {node: End(outcome.time, place) for node, (place, outcome) in outcomes.items() if node in shown}
+    lost = tuple(node for node in targets if node in outcomes and not outcomes[node][1].is_delivered)
     if message.time < log.start:
         targets = tuple(node for node, end in ends.items() if log.start <= end.time <= log.end and node not in lost)
         label, lost, ends = f"earlier: {label}", (), {node: ends[node] for node in targets}
