@@ -15,7 +15,7 @@ NAMES = {
     "swarmsim.lab.reconciler": "ServiceReconciler Service Task",
     "swarmsim.tools.scripts.testing": "ServedSwarm",
     "swarmsim.analysis.checks": "verdicts_of",
-    "swarmsim.analysis.plots": "Heading gossip lanes messages replicas run_figure stages topology",
+    "swarmsim.analysis.plots": "Heading gossip lanes logs messages replicas run_figure stages topology",
     "swarmsim.analysis.plots.style": "Picture styled BLACK BLUE GREEN INK ORANGE PALE PURPLE SKY SOFT VERMILLION",
     "swarmsim.analysis.report.page": "story",
     "swarmsim.analysis.web.html": "live_page Extension",
