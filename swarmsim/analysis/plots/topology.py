@@ -79,9 +79,9 @@ def topology(
     since = plot_period(history, start, end).since
     chosen_port = None if port is None else checked_port(port)
     if at is None:
-        found = [choice for choice in graph_choices(history, until) if choice.at >= since]
-        found[:0] = [GraphChoice(since, split.port) for split in history.reachability.splits(since)] if since else []
-        choices = list(dict.fromkeys(GraphChoice(c.at, chosen_port or c.port) for c in found))
+        graphs = [choice for choice in graph_choices(history, until) if choice.at >= since]
+        graphs[:0] = [GraphChoice(since, split.port) for split in history.reachability.splits(since)] if since else []
+        choices = list(dict.fromkeys(GraphChoice(c.at, chosen_port or c.port) for c in graphs))
     else:
         until = read_time(at, "at")
         splits = [] if chosen_port else history.reachability.splits(until)
