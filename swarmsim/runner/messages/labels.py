@@ -9,6 +9,7 @@ from swarmsim.analysis.web.recording import describe_entry
 from swarmsim.api.values import Micros
 from swarmsim.swarm.gossip import messages as gossip
 from swarmsim.swarm.raft import messages as raft
+from swarmsim.swarm.raft.membership import ConfChangeV2
 from swarmsim.text import join_and
 from swarmsim.trace import events as ev
 from .message import ANY, Kind
@@ -76,6 +77,10 @@ def previous_entry(rpc: raft.AppendEntries) -> str:
 
 
 def _content(entry: raft.Entry) -> str:
+    if entry.type is raft.EntryType.CONF_CHANGE_V2:
+        change = entry.data or ConfChangeV2()
+        if change.enters_joint() or change.leaves_joint():
+            return "old and new members" if change.changes else "new members"
     return f"“{entry.data}”" if isinstance(entry.data, str) else describe_entry(entry) or "no-op"
 
 
@@ -149,6 +154,10 @@ def raft_note(at: Micros, event: Any) -> Note | None:
             return Note(at, event.node, f"ignores {event.candidate}: has a leader")
         case ev.SnapshotInstalled():
             return Note(at, event.node, f"installs snapshot up to {event.index}", "good")
+        case ev.StepSent() if event.via:
+            subject = event.detail if event.target == event.via else f"{event.target} {event.detail}".strip()
+            who = "client" if event.verb in ("propose", "read") else "operator"
+            return Note(at, event.via, f"{who}: {event.verb} {shorten(subject)}".strip())
         case ev.ReadAnswered():
             return Note(at, event.node, f"answers as of index {event.index}")
     return None

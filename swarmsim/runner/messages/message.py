@@ -9,7 +9,7 @@ from typing import NamedTuple
 from swarmsim.api.values import Micros
 
 #: What a message can teach its receiver, besides the statements of gossip. `ANY` is a whole member list or table.
-TERM, COMMIT, ANY = "term", "commit", "any"
+TERM, COMMIT, LAST_ENTRY, ANY = "term", "commit", "last entry", "any"
 
 
 class Kind(Enum):

@@ -16,7 +16,7 @@ from swarmsim.trace import events as ev
 from swarmsim.world.sim.network import ANSWER, CALL, Packet
 from . import labels
 from .log import MessageLog
-from .message import COMMIT, TERM, Content, Kind, Message, Outcome
+from .message import COMMIT, LAST_ENTRY, TERM, Content, Kind, Message, Outcome
 
 Link = tuple[str, str]  # the sender and the receiver
 
@@ -47,9 +47,7 @@ class RaftLog(MessageLog):
         self._ending_at: dict[tuple[Link, int], Message] = {}  # unanswered requests, by their last index
         self._following: dict[tuple[Link, int], tuple[Message, str]] = {}  # and by the entry that they follow
         self._repairs: set[Link] = set()  # where the follower's last answer was that the logs do not match
-        self._checks: dict[
-            tuple[str, int], Outcome
-        ] = {}  # by a voter and its call: the request that waits for the call
+        self._checks: dict[tuple[str, int], Outcome] = {}  # by a voter and its call: the request that waits for it
 
     def sent(self, packet: Packet, delay: Micros, arrives: bool) -> None:
         """SwarmKit's Raft sees a RequestVote only once its sender has passed a health check, so it arrives then."""
@@ -88,6 +86,8 @@ class RaftLog(MessageLog):
         news = {TERM: f"term {rpc.term}" if is_routine else ""}
         if commit := getattr(rpc, "leader_commit", 0):
             news[COMMIT] = f"commit {commit}" if is_routine else ""
+        if kind is Kind.VOTE_REQUEST:
+            news[LAST_ENTRY] = f"log up to {rpc.last_log_index} (term {rpc.last_log_term})"
         if type(rpc) is raft.AppendEntriesResponse:
             news[COMMIT], commit = "", rpc.index if rpc.success else 0
             if self._outdated_term(packet) is not None:
@@ -160,6 +160,8 @@ class RaftLog(MessageLog):
                 note = self._on_follower(at, event)
             case ev.VoteRefused():
                 self._refusals[event.node, event.candidate] = event.rule
+                if event.rule == "older log":
+                    self._learn(event.node, LAST_ENTRY)
             case ev.RaftRestarted():
                 self._last_index[event.node] = event.last_index
                 self._states.pop(event.node, None)
@@ -171,9 +173,6 @@ class RaftLog(MessageLog):
                 if event.first <= (last := self._last_index.get(event.node, 0)):
                     note = Note(at, event.node, f"overwrites {labels.indexes(event.first, last)}", "bad")
                 self._last_index[event.node] = event.first + len(event.terms) - 1
-            case ev.StepSent() if event.via:
-                subject = event.detail if event.target == event.via else f"{event.target} {event.detail}".strip()
-                note = Note(at, event.via, f"client: {event.verb} {labels.shorten(subject)}".strip())
         if note is not None:
             self._add_note(note, event)
         if isinstance(event, ev.EntriesAppended | ev.EntriesApplied):

@@ -436,3 +436,12 @@ def test_a_refusal_of_an_old_term_follows_the_message_that_it_refuses() -> None:
     refusal = next(arrow for arrow in arrows if arrow.dashed and arrow.targets == ("m1",))
     assert any(a.source == "m1" and refusal.source in a.targets and a.time < refusal.time for a in arrows)
     assert "cut off" not in diagram.caption
+
+
+def test_a_request_that_is_refused_for_its_log_shows_its_last_entry(tmp_path: Path) -> None:
+    cluster = "cluster: {managers: 3, raft: {rules: textbook, logs: {m1: [1, 2], m2: [1, 2], m3: [1]}}}"
+    result = run_text(tmp_path, f"{cluster}\ntimeline: [{{at: 10ms, campaign: m3}}]")
+
+    request = next(row for row in diagram_of(result, "raft", 0, 100_000).rows if isinstance(row, Arrow))
+
+    assert re.findall(r"\d+", request.label) == ["3", "1", "1"]
