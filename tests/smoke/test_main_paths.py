@@ -85,12 +85,11 @@ def test_a_playground_serves_its_page(command: Command, monkeypatch: pytest.Monk
     assert "</html>" in pages[0]
 
 
-def test_action_changes_the_run_and_appears_on_the_page(browser: Browser) -> None:
-    status, page = browser.send("secret/act", at=10_000_000, verb="crash", target="[w1, w2]", more="for: 20s")
+def test_action_changes_the_run_and_appears_in_the_saved_file(browser: Browser) -> None:
+    status, answer = browser.send("secret/api", op="act", action={"crash": ["w1", "w2"], "for": "20s"})
 
-    assert status == 200
-    assert "{at: 10s, crash: [w1, w2], for: 20s}" in page
-    assert "crash: [w1, w2]" in browser.send("secret/scenario.yaml")[1]
+    assert (status, len(json.loads(answer)["actions"])) == (200, 1)
+    assert "crash: [w1, w2]" in json.loads(browser.send("secret/api", op="save")[1])["file"]
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Python for Windows has no Unix sockets")

@@ -139,16 +139,14 @@ def _picture_settings(
     }
 
 
-def live_page(extension: Extension = LOCAL, error: str = "", entries: Sequence[str] = ()) -> Page:
-    """Return the page for a live simulation, whose data comes from a session. `entries` appear without JavaScript."""
-    listed = "".join(f"<li><code>{escape(entry)}</code></li>" for entry in entries)
+def live_page(extension: Extension = LOCAL) -> Page:
+    """Return the page for a live simulation, whose data comes from a session."""
     return _fill_template(
         bundle_script(LIVE_MODULES, extension.code),
         extension,
         kind="live",
         title="swarmsim",
-        outcome=f'<span class="bad" role="alert">{escape(error)}</span>' if error else "",
-        result=f"<p>This page needs JavaScript.</p><ol>{listed}</ol>",
+        result="<p>This page needs JavaScript.</p>",
         heads="<th>seconds</th><th>event</th>",
     )
 

@@ -85,7 +85,7 @@ def _first_paragraph(text: str) -> str:
 
 def _declared_fields(kind: type[Fault] | type[Step]) -> Iterator[dict[str, Any]]:
     """Describe each field of a verb. One that is optional is `rare`, unless it is in the verb's example."""
-    example = read_settings(kind.example)
+    example = _load("{" + kind.example + "}")
     for key, field in kind.model_fields.items():
         name = field.alias or key
         value = example.get(name, "")
@@ -169,17 +169,6 @@ def read_value(name: str, text: str) -> Any:
         advice = "separate several values with commas"
         raise SwarmsimError(f"{name}: {describe_value(text)} is no YAML value; {advice}") from None
     return values[0] if len(values) == 1 else values or None
-
-
-def read_settings(text: str) -> dict[str, Any]:
-    """Parse settings such as `for: 30s, how: process`, written as inside the braces of a timeline entry."""
-    try:
-        settings = _load("{" + text + "}")
-    except YAMLError:
-        settings = None
-    if not isinstance(settings, dict):
-        raise SwarmsimError(f"settings: {describe_value(text)} is no YAML; write for: 30s, how: process")
-    return settings
 
 
 def _load(text: str) -> Any:

@@ -3,13 +3,8 @@
 The server listens only on the loopback address, and its URL contains a secret. It rejects requests from other sites'
 pages by checking the `Host` and `Origin` headers.
 
-Scripts can use these routes below that URL:
-
-    POST api              the page's own JSON requests (see `viewer`)
-    POST act              the form fields `at` (microseconds), `verb`, `target` and `more` (such as `for: 30s`)
-    POST end, POST undo   the `index` of an action; `end` also takes `at`
-    GET scenario.yaml     the scenario, which lasts at least a minute beyond the last action
-    POST go-on            adds another minute
+Scripts can post the page's own JSON requests (see `viewer`) to `api` below that URL, such as
+`{"op": "act", "action": {"crash": "w1"}}`.
 """
 
 from __future__ import annotations
@@ -18,23 +13,19 @@ import asyncio
 import secrets
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, NamedTuple
-from urllib.parse import parse_qsl
 
 from starlette.applications import Starlette
 from starlette.concurrency import run_in_threadpool
 from starlette.requests import Request
-from starlette.responses import HTMLResponse, PlainTextResponse, RedirectResponse, Response
+from starlette.responses import HTMLResponse, PlainTextResponse, Response
 from starlette.routing import Route
 
 from swarmsim.analysis.web.html import LOCAL, Extension, live_page
 from swarmsim.errors import SwarmsimError
 from swarmsim.loopback import HOST, bind, is_same_origin
-from swarmsim.scenario.files.writer import as_flow
-from .forms import read_settings, read_value
-from .session import DOWNLOAD_NAME, Session
-from .viewer import Viewer, error_text
+from .viewer import Viewer
 
-MAX_FORM, MAX_REQUEST = 10_000, 1_000_000  # bytes
+MAX_REQUEST = 1_000_000  # bytes
 _HEADERS = {"Cache-Control": "no-store", "Referrer-Policy": "same-origin"}
 
 #: Runs a function in a context where it may safely use the simulation, and returns its result.
@@ -55,20 +46,20 @@ def app(
 ) -> Starlette:
     """Create the app for a server that listens on `port`."""
     added = [
-        _guarded_route(method, f"/{secret}/{name}", endpoint, port, run_in_threadpool, MAX_REQUEST)
+        _guarded_route(method, f"/{secret}/{name}", endpoint, port, run_in_threadpool)
         for method, name, endpoint in extra
     ]
     return Starlette(routes=routes(session, f"/{secret}", port, extension=extension) + added)
 
 
-def _guarded_route(method: str, path: str, endpoint: Endpoint, port: int, call: Call, limit: int) -> Route:
+def _guarded_route(method: str, path: str, endpoint: Endpoint, port: int, call: Call) -> Route:
     async def answer(request: Request) -> Response:
         if not is_same_origin(request.headers, port):
             return PlainTextResponse("this page belongs to whoever started swarmsim", 403)
         body = b""
         async for part in request.stream():
             body += part
-            if len(body) > limit:
+            if len(body) > MAX_REQUEST:
                 return PlainTextResponse("too long", 413)
         response: Response = await call(lambda: endpoint(body))
         response.headers.update(_HEADERS)
@@ -85,70 +76,18 @@ def routes(
     Requests are run through `call`. By default, they run in a thread, one at a time.
     """
     lock = asyncio.Lock()
-    forms = Forms(viewer) if isinstance(viewer, Session) else None
 
     async def in_thread(function: Callable[[], Any]) -> Any:
         async with lock:
             return await asyncio.to_thread(function)
 
-    def route(method: str, name: str, endpoint: Endpoint, limit: int = MAX_FORM) -> Route:
-        return _guarded_route(method, f"{prefix}/{name}", endpoint, port, call or in_thread, limit)
+    def route(method: str, name: str, endpoint: Endpoint) -> Route:
+        return _guarded_route(method, f"{prefix}/{name}", endpoint, port, call or in_thread)
 
-    all_routes = [
-        route("GET", "", lambda _: HTMLResponse(live_page(extension, *(forms.outcome() if forms else ())))),
-        route("POST", "api", lambda body: Response(viewer.handle_json(body), 200, {}, "application/json"), MAX_REQUEST),
+    return [
+        route("GET", "", lambda _: HTMLResponse(live_page(extension))),
+        route("POST", "api", lambda body: Response(viewer.handle_json(body), 200, {}, "application/json")),
     ]
-    if forms is not None:
-        all_routes.append(route("GET", DOWNLOAD_NAME, forms.save))
-        all_routes += [route("POST", name, forms.endpoint(name)) for name in ("act", "end", "undo", "go-on")]
-    return all_routes
-
-
-class Forms:
-    """The routes for scripts that post form fields. Each redirects to the page, which shows any error once."""
-
-    def __init__(self, session: Session) -> None:
-        self.session = session
-        self._error = ""
-
-    def outcome(self) -> tuple[str, list[str]]:
-        """Return the pending error message, which is then cleared, and the user's actions as text."""
-        error, self._error = self._error, ""
-        return error, [
-            as_flow({key: taken.entry[key] for key in taken.entry if key != "content"})
-            for taken in self.session.user_actions
-        ]
-
-    def save(self, body: bytes) -> Response:
-        return PlainTextResponse(self.session.as_file(), media_type="application/yaml")
-
-    def endpoint(self, name: str) -> Endpoint:
-        def post(body: bytes) -> Response:
-            fields = dict(parse_qsl(body.decode("utf-8", "replace")))
-            at = _number(fields.get("at", ""), 0)
-            try:
-                self._perform(name, at, fields)
-            except SwarmsimError as error:
-                self._error = error_text(error)
-            return RedirectResponse(f"./#t={at / 1e6}", 303)
-
-        return post
-
-    def _perform(self, name: str, at: int, fields: dict[str, str]) -> None:
-        session, index = self.session, _number(fields.get("index", ""), -1)
-        if name == "act":
-            target = read_value("target", fields.get("target", ""))
-            session.act(at, {fields.get("verb", ""): target, **read_settings(fields.get("more", ""))})
-        elif name == "end":
-            session.end(index, at)
-        elif name == "undo":
-            session.undo(index)
-        else:
-            session.extend()
-
-
-def _number(text: str, default: int) -> int:
-    return int(text) if text.isdecimal() and len(text) < 20 else default
 
 
 def serve(

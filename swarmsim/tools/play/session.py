@@ -31,7 +31,7 @@ from pydantic import NonNegativeInt, TypeAdapter, ValidationError
 
 from swarmsim._compat import accepts_old_names
 from swarmsim.analysis.web.recording import Recording
-from swarmsim.api.values import Micros, format_duration, parse_duration
+from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.replay import adjust_session
@@ -177,7 +177,6 @@ class Session(Viewer):
         """Start over with another scenario."""
         self.seed = scenario.seed if seed is None else seed
         self.branches: list[SessionBranch] = []
-        self._extended_until: Micros = 0
         vars(self).pop("_scenario_duration", None)  # clears the cached property
         self._simulate(SessionBranch(adjust_session(scenario, self.seed)))
 
@@ -440,11 +439,7 @@ class Session(Viewer):
     def until(self) -> Micros:
         """The end time of `result`: the scenario's end, but at least a minute after the last action."""
         after_actions = self.user_actions[-1].at + MINUTE if self.user_actions else 0
-        return max(self._scenario_duration, after_actions, self._extended_until, self.simulation.now)
-
-    def extend(self, by: str = "1m") -> None:
-        """Make `result` longer."""
-        self._extended_until = self.until + parse_duration(by)
+        return max(self._scenario_duration, after_actions, self.simulation.now)
 
     @property
     def result(self) -> Result:

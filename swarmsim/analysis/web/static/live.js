@@ -31,10 +31,8 @@ export function httpTransport(url) {
  * @param {Transport} transport
  */
 export async function openLive(transport) {
-  const formError = find("violation").textContent; // set if a form that was posted to the server was invalid
   const page = new LivePage(transport);
   await page.request({ op: "open" });
-  if (formError) page.notify(formError, true);
   return page;
 }
 
