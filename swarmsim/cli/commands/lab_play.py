@@ -53,9 +53,12 @@ def play(
     def on_started(address: str) -> None:
         announce_page(f"Ctrl-C stops the server. Your playground is at {address}", address, browser)
 
-    file = file or find_solution()
-    try:
-        session = WatchedSession(lab_of(file), file, servers, seed)
-    finally:
-        faulthandler.cancel_dump_traceback_later()
-    serve(session, port, on_started, extension())
+    def new_session() -> LabSession:
+        try:
+            return WatchedSession(lab, solution, servers, seed)
+        finally:
+            faulthandler.cancel_dump_traceback_later()
+
+    solution = file or find_solution()
+    lab = lab_of(solution)
+    serve(new_session(), port, on_started, extension(), new_session)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from functools import partial
 from typing import Annotated
 from urllib.parse import quote
 
@@ -54,8 +55,8 @@ def learn(
         announce_page(f"The lessons are at {address} (Ctrl-C stops the server)", address, browser)
 
     start = f'openClassroom(LESSONS, httpTransport("api"), [{LINK}]);'
-    workers = WorkerProcesses()
-    serve(Classroom(files, first), port, on_started, extension(lessons, start), lab_routes(workers), workers.close)
+    workers, new_session = WorkerProcesses(), partial(Classroom, files, first)
+    serve(new_session(), port, on_started, extension(lessons, start), new_session, lab_routes(workers), workers.close)
     return 0
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Annotated
 
 import typer
@@ -50,4 +51,5 @@ def play(
         scenario.question = raft_question if raft else "how does a swarm keep a service running?"
     warn_of_unused(overrides, [scenario], has_clients=True)
     echo_assumed_cluster(scenario)
-    serve(Playground(with_heartbeats(scenario), seed), port, on_started, extension())
+    new_session = partial(Playground, with_heartbeats(scenario), seed)
+    serve(new_session(), port, on_started, extension(), new_session)

@@ -13,6 +13,7 @@ from __future__ import annotations
 from importlib.resources import files
 
 from swarmsim.analysis.web.html import LOCAL, Extension
+from swarmsim.tools.play import playground
 from .session import LabSession
 
 
@@ -25,4 +26,5 @@ def extension(transport: str = 'httpTransport("api")', policy: str = LOCAL.polic
     """Return the live page's extension. `transport` is a JavaScript expression."""
     static = files(__package__) / "static"
     code, style = ((static / name).read_text(encoding="utf-8") for name in ("playground.js", "playground.css"))
-    return Extension(f"{code}\nopenLabPlayground({transport});", style, policy)
+    modules = [playground.static("storage.js"), playground.static("runs.js"), code]
+    return Extension("\n".join([*modules, f"openLabPlayground({transport});"]), style, policy)

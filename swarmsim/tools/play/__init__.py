@@ -11,7 +11,7 @@ also runs in a web worker.
     nodes      the form for the nodes
     saved_test writes a run as a regression test; `scenario.portable` leaves out its secrets
     forms      describes the form for each action, and parses the input
-    server     the local transport: HTTP on the loopback address
+    server     the local transport: HTTP on the loopback address; `runs` gives each tab its own session
 
 `swarmsim learn` (docs/lessons.md) and `swarmsim site` (docs/lessons.md#a-static-site) build on these modules. Their
 browser code is in `static/`.

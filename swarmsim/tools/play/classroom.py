@@ -204,7 +204,9 @@ def extension(lessons: Sequence[Lesson], start: str = LOCAL_START, policy: str =
     `start` is code that calls `openClassroom` with `LESSONS` and a transport.
     """
     texts = embed_json([lesson.for_page() | {"outputs": terminal.outputs(lesson)} for lesson in lessons])
-    page = playground.extension("\n".join([static("lessons.js"), f"const LESSONS = {texts};", start]))
+    page = playground.extension(
+        "\n".join([static("progress.js"), static("lessons.js"), f"const LESSONS = {texts};", start])
+    )
     return Extension(page.code, page.style + static("lessons.css"), policy)
 
 

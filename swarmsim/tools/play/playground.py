@@ -47,7 +47,7 @@ if TYPE_CHECKING:
 
 #: Begins the comment in which a link tells its receiver which variables have other values.
 _REPLACED = "Replaced variables: "
-MODULES = ("storage.js", "progress.js", "links.js", "nodes.js", "opening.js", "saving.js", "playground.js")
+MODULES = ("storage.js", "runs.js", "links.js", "nodes.js", "opening.js", "saving.js", "playground.js")
 _CLUSTER = {"managers": 5, "probes": "exact"}
 #: The Raft example, which starts and changes its members as the lessons do.
 PAPER_RAFT = {"cluster": {**_CLUSTER, "raft": {"rules": "textbook"}}}

@@ -4,7 +4,8 @@ The server listens only on the loopback address, and its URL contains a secret. 
 pages by checking the `Host` and `Origin` headers.
 
 Scripts can post the page's own JSON requests (see `viewer`) to `api` below that URL, such as
-`{"op": "act", "action": {"crash": "w1"}}`.
+`{"op": "act", "action": {"crash": "w1"}}`. They use a default run, which no tab shows. Each tab names its own run
+in the key `run` (see `runs`).
 """
 
 from __future__ import annotations
@@ -23,7 +24,8 @@ from starlette.routing import Route
 from swarmsim.analysis.web.html import LOCAL, Extension, live_page
 from swarmsim.errors import SwarmsimError
 from swarmsim.loopback import HOST, bind, is_same_origin
-from .viewer import Viewer
+from .runs import Runs
+from .viewer import Viewer, answer_json
 
 MAX_REQUEST = 1_000_000  # bytes
 _HEADERS = {"Cache-Control": "no-store", "Referrer-Policy": "same-origin"}
@@ -31,6 +33,7 @@ _HEADERS = {"Cache-Control": "no-store", "Referrer-Policy": "same-origin"}
 #: Runs a function in a context where it may safely use the simulation, and returns its result.
 Call = Callable[[Callable[[], Any]], Awaitable[Any]]
 Endpoint = Callable[[bytes], Response]
+NewSession = Callable[[], Viewer] | None
 
 
 class ExtraRoute(NamedTuple):
@@ -42,14 +45,19 @@ class ExtraRoute(NamedTuple):
 
 
 def app(
-    session: Viewer, port: int, secret: str, extension: Extension = LOCAL, extra: Sequence[ExtraRoute] = ()
+    session: Viewer,
+    port: int,
+    secret: str,
+    extension: Extension = LOCAL,
+    new_session: NewSession = None,
+    extra: Sequence[ExtraRoute] = (),
 ) -> Starlette:
     """Create the app for a server that listens on `port`."""
     added = [
         _guarded_route(method, f"/{secret}/{name}", endpoint, port, run_in_threadpool)
         for method, name, endpoint in extra
     ]
-    return Starlette(routes=routes(session, f"/{secret}", port, extension=extension) + added)
+    return Starlette(routes=routes(session, f"/{secret}", port, None, extension, new_session) + added)
 
 
 def _guarded_route(method: str, path: str, endpoint: Endpoint, port: int, call: Call) -> Route:
@@ -69,13 +77,19 @@ def _guarded_route(method: str, path: str, endpoint: Endpoint, port: int, call: 
 
 
 def routes(
-    viewer: Viewer, prefix: str, port: int, call: Call | None = None, extension: Extension = LOCAL
+    viewer: Viewer,
+    prefix: str,
+    port: int,
+    call: Call | None = None,
+    extension: Extension = LOCAL,
+    new_session: NewSession = None,
 ) -> list[Route]:
     """Return the routes for the page, `prefix/`, and its requests, `prefix/api`.
 
-    Requests are run through `call`. By default, they run in a thread, one at a time.
+    Requests are run through `call`. By default, they run in a thread, one at a time. With `new_session`, each tab
+    gets its own run from that function. Otherwise, all tabs show `viewer`.
     """
-    lock = asyncio.Lock()
+    lock, runs = asyncio.Lock(), Runs(viewer, new_session)
 
     async def in_thread(function: Callable[[], Any]) -> Any:
         async with lock:
@@ -86,7 +100,7 @@ def routes(
 
     return [
         route("GET", "", lambda _: HTMLResponse(live_page(extension))),
-        route("POST", "api", lambda body: Response(viewer.handle_json(body), 200, {}, "application/json")),
+        route("POST", "api", lambda body: Response(answer_json(runs.handle, body), 200, {}, "application/json")),
     ]
 
 
@@ -95,6 +109,7 @@ def serve(
     port: int,
     on_ready: Callable[[str], None],
     extension: Extension = LOCAL,
+    new_session: NewSession = None,
     extra: Sequence[ExtraRoute] = (),
     on_stop: Callable[[], None] = lambda: None,
 ) -> None:
@@ -118,5 +133,5 @@ def serve(
         port = listener.getsockname()[1]
         secret = secrets.token_urlsafe(16)
         on_ready(f"http://{HOST}:{port}/{secret}/")
-        config = uvicorn.Config(app(session, port, secret, extension, extra), log_level="error", lifespan="off")
-        Server(config).run(sockets=[listener])
+        application = app(session, port, secret, extension, new_session, extra)
+        Server(uvicorn.Config(application, log_level="error", lifespan="off")).run(sockets=[listener])

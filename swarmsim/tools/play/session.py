@@ -9,8 +9,8 @@
     end        at, entry              end the fault with that label
     undo       index                  remove the action at that index of `actions`, which may be the end of a fault
     restore    index                  switch to one of the `branches`
-    resume     done, lifted, now      repeat a run after a page reload; `done` (the actions) and `lifted` (the ended
-                                      faults) come from the `journal` of an earlier answer
+    resume     done, lifted, now,     repeat a run after a page reload; `done` (the actions), `lifted` (the ended
+               branches               faults) and the optional `branches` come from the `journal` of an earlier answer
     configure  without, heartbeats    simulate again with these rules disabled, and with or without every heartbeat;
                                       a request may list the `rules` to enable instead
     reset                             start over
@@ -73,8 +73,9 @@ EXAMPLE = {
 RAFT = {"cluster": {"managers": 5, **merged(TEXTBOOK, {"raft": {"start": None}})}}
 
 _Time = NonNegativeInt
-#: Validates the arguments of `resume`: the actions as (at, data, ended), the ended faults as (at, label), and the time.
-_JOURNAL = TypeAdapter(tuple[list[tuple[_Time, dict[str, Any], _Time | None]], list[tuple[_Time, str]], _Time])
+#: Validates the branches of `resume`. Each has the actions as (at, data, ended), the ended faults as (at, label), and
+#: the time.
+_JOURNAL = TypeAdapter(list[tuple[list[tuple[_Time, dict[str, Any], _Time | None]], list[tuple[_Time, str]], _Time]])
 
 
 class UserAction(NamedTuple):
@@ -298,8 +299,11 @@ class Session(Viewer):
             last = listed[-1]
             return {"count": len(listed), "now": branch.now, "last": last["text"], "last_action": last.get("action")}
 
-        done = [[taken.at, taken.data, taken.ended] for taken in self.user_actions]
-        journal = {"done": done, "lifted": self._ended_faults}
+        def done(branch: SessionBranch) -> list[Any]:
+            return [[taken.at, taken.data, taken.ended] for taken in branch.user_actions]
+
+        branches = [[done(branch), branch.ended_faults, branch.now] for branch in self.branches]
+        journal = {"done": done(self._branch), "lifted": self._ended_faults, "branches": branches}
         return {"actions": self._branch.listed, "branches": list(map(describe, self.branches)), "journal": journal}
 
     def _output_size(self) -> int:
@@ -372,11 +376,17 @@ class Session(Viewer):
         del self.branches[index]
 
     def op_resume(self, request: Request) -> None:
+        earlier = required(request, "branches", list) if "branches" in request else []
         try:
-            done, lifted, now = _JOURNAL.validate_python([request.get(key) for key in ("done", "lifted", "now")])
+            journals = _JOURNAL.validate_python([[request.get(key) for key in ("done", "lifted", "now")], *earlier])
         except ValidationError:
             raise SwarmsimError("`done`, `lifted` and `now` are not the journal of a run") from None
-        self.resume(SessionBranch(self.scenario, tuple(UserAction(*taken) for taken in done), tuple(lifted), now))
+        current, *branches = (
+            SessionBranch(self.scenario, tuple(UserAction(*taken) for taken in done), tuple(lifted), now)
+            for done, lifted, now in journals
+        )
+        self.resume(current)
+        self.branches = [branch for branch in branches if branch.listed] or self.branches
 
     def op_configure(self, request: Request) -> None:
         changes: dict[str, Any] = {}

@@ -21,7 +21,7 @@ An answer has `ok` (otherwise `error`, and `stale` for an outdated revision), `n
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
 
 from swarmsim.analysis.history import History
@@ -70,11 +70,7 @@ class Viewer:
 
     # -- requests --
     def handle_json(self, text: str | bytes) -> str:
-        try:
-            request = json.loads(text)
-        except (ValueError, RecursionError):
-            request = None
-        return json.dumps(self.handle(request), separators=(",", ":"), check_circular=False)
+        return answer_json(self.handle, text)
 
     def handle(self, request: Any) -> Answer:
         """Answer a request. An invalid request changes nothing, and its error is reported in the answer."""
@@ -156,6 +152,14 @@ class Viewer:
         """End the fault whose label is `entry`: restart a node, or heal a partition."""
         self.simulation.wait(self.simulation.end([active_fault(self.simulation, required(request, "entry", str))]))
         self.revision += 1
+
+
+def answer_json(handle: Callable[[Any], Answer], text: str | bytes) -> str:
+    try:
+        request = json.loads(text)
+    except (ValueError, RecursionError):
+        request = None
+    return json.dumps(handle(request), separators=(",", ":"), check_circular=False)
 
 
 def _is_earlier_position(since: Any, position: list[int]) -> bool:

@@ -15,11 +15,34 @@ import { addShortcuts } from "./shortcuts.js";
 const LOOK_AHEAD_MS = 80; // how far the simulation runs ahead of the cursor, in real time
 const POLL_INTERVAL_MS = 100; // applies to a driven simulation
 
+const RUN_NAME_KEY = "swarmsim-run-name";
+
+/**
+ * Return the name of this tab's run on the server, which only a reload keeps. A duplicated tab gets a copy of
+ * sessionStorage, and may count as reloaded, so the name is there only while the page is away.
+ */
+function claimRunName() {
+  const isReload = performance.getEntriesByType("navigation")[0]?.toJSON().type === "reload";
+  let name = crypto.getRandomValues(new Uint32Array(4)).join("-");
+  try {
+    if (isReload) name = sessionStorage.getItem(RUN_NAME_KEY) ?? name;
+    sessionStorage.removeItem(RUN_NAME_KEY);
+    window.addEventListener("pagehide", () => sessionStorage.setItem(RUN_NAME_KEY, name));
+    window.addEventListener("pageshow", () => sessionStorage.removeItem(RUN_NAME_KEY));
+  } catch {
+    // Storage is disabled. An entry of the history also outlasts a reload.
+    if (isReload) name = window.history.state?.run ?? name;
+    window.history.replaceState({ run: name }, "");
+  }
+  return name;
+}
+
 /** @returns {Transport} */
 export function httpTransport(url) {
+  const run = claimRunName();
   return {
     async request(request) {
-      const response = await fetch(url, { method: "POST", body: JSON.stringify(request) });
+      const response = await fetch(url, { method: "POST", body: JSON.stringify({ run, ...request }) });
       if (!response.ok) throw new Error(`it answered with status ${response.status}`);
       return response.json();
     },
@@ -32,7 +55,8 @@ export function httpTransport(url) {
  */
 export async function openLive(transport) {
   const page = new LivePage(transport);
-  await page.request({ op: "open" });
+  const { ok, error } = await page.request({ op: "open" });
+  if (!ok) page.notify(error, true);
   return page;
 }
 
@@ -94,6 +118,11 @@ export class LivePage extends Page {
       try {
         const pageState = { since: this.position, revision: this.revision ?? undefined };
         const response = await this.transport.request({ ...pageState, ...request });
+        if (response.dropped) {
+          response.error += " Reload the page to repeat your actions.";
+          this.stop();
+          this.notify(response.error, true);
+        }
         // Only the details have a violation's marks. Wait for them, so that its events are never drawn without them.
         const { data, position: since, revision } = response;
         const details = data?.needs_details && (await this.transport.request({ op: "details", since, revision }));

@@ -4,6 +4,7 @@
 import { find, h, patch, prefersReducedMotion } from "../../../analysis/web/static/dom.js";
 import { LivePage } from "../../../analysis/web/static/live.js";
 import { bisectRight, formatTime } from "../../../analysis/web/static/model.js";
+import { FIRST_RUN, onRunChange, resumeFirstRun, saveRun } from "../../../tools/play/static/runs.js";
 
 const MAX_SHOWN_PRINTS = 200;
 const COMMAND_LABELS = { append: "Append to x", get: "Get x" };
@@ -12,8 +13,16 @@ const COMMAND_LABELS = { append: "Append to x", get: "Get x" };
 export async function openLabPlayground(transport) {
   const page = new LabPlayground(transport);
   const { ok, error } = await page.request({ op: "open" });
-  if (!ok) page.notify(error, true);
-  else if (!prefersReducedMotion()) page.play();
+  if (!ok) {
+    page.notify(error, true);
+    return page;
+  }
+  // In the frame of the labs' page, "Run my code" starts from the beginning.
+  if (!window.frameElement) {
+    await resumeFirstRun(page);
+    onRunChange(page, () => saveRun(page, FIRST_RUN));
+  }
+  if (!prefersReducedMotion()) page.play();
   return page;
 }
 

@@ -5,7 +5,8 @@
 import { blockMarkup, find, h, inlineMarkup, patch, prefersReducedMotion } from "../../../analysis/web/static/dom.js";
 import { openLive } from "../../../analysis/web/static/live.js";
 import { Playground, isPlaygroundUrl } from "./playground.js";
-import { StepProgress, saveRun, passedLessons, resumeRun, showAddress } from "./progress.js";
+import { StepProgress, passedLessons } from "./progress.js";
+import { resumeRun, saveRun, showAddress } from "./runs.js";
 
 /** The value of `setup.place.scene` during a lesson's challenge. */
 const CHALLENGE_SCENE = -1;

@@ -7,7 +7,7 @@ import { openLive, startPlaying } from "../../../analysis/web/static/live.js";
 import { decodeScenario, scenarioHash, shareRun } from "./links.js";
 import { NodeEditor } from "./nodes.js";
 import { Opening } from "./opening.js";
-import { resumeRun, saveRun, showAddress } from "./progress.js";
+import { FIRST_RUN, lastAddress, onRunChange, resumeFirstRun, resumeRun, saveRun, showAddress } from "./runs.js";
 import { saveAsTest } from "./saving.js";
 import { readStorage, writeStorage } from "./storage.js";
 
@@ -21,13 +21,14 @@ const OWN_KEY = "swarmsim-own-file";
  */
 export async function openPlayground(transport) {
   const playground = new Playground(await openLive(transport));
-  const openFromUrl = () => {
-    const params = new URLSearchParams(window.location.hash.slice(1));
-    return isPlaygroundUrl(params) && playground.openFromUrl(params);
-  };
-  window.addEventListener("hashchange", openFromUrl);
+  const params = () => new URLSearchParams(window.location.hash.slice(1));
+  const openFromUrl = () => (isPlaygroundUrl(params()) ? playground.openFromUrl(params()) : playground.openFirstRun());
+  // Other hashes, such as `#t=8`, are places in the tab's present run.
+  const namesRun = () => !window.location.hash || isPlaygroundUrl(params());
+  window.addEventListener("hashchange", () => namesRun() && openFromUrl());
+  if (!namesRun() && lastAddress().startsWith("#")) showAddress(lastAddress(), true);
   playground.showButtons(true);
-  await (openFromUrl() || startPlaying(playground.page));
+  await openFromUrl();
   return playground;
 }
 
@@ -54,8 +55,7 @@ export class Playground {
     // Whoever has opened a link has no stack file.
     find("save-test").onclick = () => saveAsTest(page, this.savedAs.includes("scenario="));
     page.addEventListener("setup", () => this.showButtons(!find("open-file").hidden));
-    for (const type of ["action", "stop"]) page.addEventListener(type, () => this.saveActions());
-    window.addEventListener("pagehide", () => this.saveActions());
+    onRunChange(page, () => this.saveActions());
   }
 
   showButtons(isVisible) {
@@ -91,6 +91,18 @@ export class Playground {
     opening.setDraft(text);
     opening.open();
     opening.showError(`The scenario in this link cannot be run.\n${response.error}`);
+  }
+
+  /** Open the run that the command starts with, as this tab has left it. */
+  async openFirstRun() {
+    const { page } = this;
+    this.leave();
+    if (lastAddress() !== FIRST_RUN) await page.request({ op: "open", since: null, anew: true });
+    if (!page.position) return;
+    await resumeFirstRun(page);
+    this.savedAs = FIRST_RUN;
+    this.saveActions();
+    await startPlaying(page);
   }
 
   async openOwnFile() {

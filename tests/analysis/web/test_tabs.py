@@ -1,0 +1,236 @@
+"""Uses the real commands in several tabs of Chromium. Nothing that a user did may be lost."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import Browser, BrowserContext, Page, expect
+
+from swarmsim.tools.play.lessons import lesson_files
+from swarmsim.tools.play.runs import MAX_RUNS
+from tests.lab.bugs import source
+from .browser import TIMEOUT
+from .driver import LAPTOP, chromium, press
+
+pytestmark = pytest.mark.slow
+
+PASTE = """text => {
+  const clipboardData = new DataTransfer();
+  clipboardData.setData("text", text);
+  document.body.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true }));
+}"""
+STACK = "services: {shop: {image: nginx, deploy: {replicas: 3}}}"
+LESSONS = list(lesson_files())
+
+
+@pytest.fixture(scope="module")
+def browser() -> Iterator[Browser]:
+    with chromium() as started:
+        yield started
+
+
+@pytest.fixture
+def window(browser: Browser) -> Iterator[BrowserContext]:
+    """A browser whose tabs share their storage."""
+    errors: list[str] = []
+    with browser.new_context(viewport=LAPTOP, reduced_motion="reduce") as context:
+        context.set_default_timeout(TIMEOUT * 1000)
+        context.on("weberror", lambda error: errors.append(str(error.error.stack)))
+        yield context
+    assert not errors
+
+
+@contextmanager
+def running(home: Path, *arguments: str) -> Iterator[str]:
+    """Run a command with its own home and without npm, and yield the address of its page."""
+    env = os.environ | dict.fromkeys(("PATH", "XDG_DATA_HOME", "XDG_CACHE_HOME"), str(home))
+    command = [sys.executable, "-m", "swarmsim", *arguments, "--no-browser"]
+    with subprocess.Popen(command, env=env, stdout=subprocess.PIPE, text=True) as server:
+        try:
+            assert server.stdout
+            yield re.findall(r"http[^\s#]+", server.stdout.readline())[0]
+        finally:
+            server.terminate()
+
+
+@pytest.fixture(scope="module")
+def play(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+    with running(tmp_path_factory.mktemp("home"), "play") as address:
+        yield address
+
+
+def visit(window: BrowserContext, address: str) -> Page:
+    page = window.new_page()
+    page.goto(address)
+    return page
+
+
+def duplicate(page: Page) -> Page:
+    """Open the address in a tab that has a copy of this one's sessionStorage."""
+    with page.expect_popup() as opened:
+        page.evaluate("void window.open(location.href)")
+    return opened.value
+
+
+def choose(page: Page, node: str, item: str) -> None:
+    page.locator(f"#picture [data-pick='node {node}']").first.press("Enter")
+    page.get_by_role("menuitem", name=item, exact=True).press("Enter")
+
+
+def crash(page: Page, node: str) -> None:
+    choose(page, node, "Crash")
+    expect(page.locator("#done")).to_contain_text(f"Crash {node}")
+
+
+def expect_crashes(page: Page, *nodes: str) -> None:
+    expect(page.locator("#done li", has_text="Undo")).to_contain_text([f"Crash {node}" for node in reversed(nodes)])
+    expect(page.locator("#done li", has_text="Undo")).to_have_count(len(nodes))
+
+
+def paste_stack(page: Page) -> None:
+    expect(page.locator("#picture .node").first).to_be_visible()
+    page.evaluate(PASTE, STACK)
+    page.wait_for_url("**/#play=own")
+
+
+def test_a_link_in_a_second_tab_leaves_the_first_tab_its_run(window: BrowserContext, play: str) -> None:
+    first = visit(window, play)
+    paste_stack(first)
+    crash(first, "w1")
+    press(first, "Share…")
+    press(first, "Make the link")
+    link = first.get_by_label("Link", exact=True).input_value()
+    first.keyboard.press("Escape")
+    crash(first, "w2")
+
+    second = visit(window, link)
+    crash(second, "m3")
+
+    crash(first, "m2")
+    expect_crashes(first, "w1", "w2", "m2")
+    for page in (first, second):
+        page.reload()
+    expect_crashes(first, "w1", "w2", "m2")
+    expect_crashes(second, "m3")
+
+
+def test_a_duplicated_tab_goes_its_own_way_and_a_script_changes_neither(window: BrowserContext, play: str) -> None:
+    first = visit(window, play)
+    crash(first, "w1")
+
+    second = duplicate(first)
+    expect_crashes(second, "w1")
+    crash(second, "w2")
+    answer = first.request.post(f"{play}api", data={"op": "act", "action": {"crash": "m1"}}).json()
+    crash(first, "w3")
+
+    assert len(answer["actions"]) == 1
+    for page in (first, second):
+        page.reload()
+    expect_crashes(first, "w1", "w3")
+    expect_crashes(second, "w1", "w2")
+
+
+def test_a_reload_keeps_what_was_undone_and_back_returns_to_the_first_run(window: BrowserContext, play: str) -> None:
+    page = visit(window, play)
+    crash(page, "w3")
+    page.evaluate("location.hash = 'play=raft'")
+    expect(page.locator(".server")).to_have_count(5)
+    crash(page, "m2")
+    page.get_by_role("button", name="Undo").click()
+    expect(page.get_by_role("button", name="Restore")).to_be_visible()
+
+    page.reload()
+    page.get_by_role("button", name="Restore").click()
+    expect_crashes(page, "m2")
+
+    page.go_back()
+    expect_crashes(page, "w3")
+
+
+def test_a_tab_says_that_its_run_was_dropped_and_a_reload_repeats_it(window: BrowserContext, play: str) -> None:
+    page = visit(window, play)
+    crash(page, "w1")
+    for number in range(MAX_RUNS):
+        page.request.post(f"{play}api", data={"op": "open", "run": str(number)})
+
+    page.click("#play")
+
+    expect(page.locator("#notice .error")).to_contain_text("dropped")
+    expect(page.locator("#play")).to_have_text("Play")
+    page.reload()
+    expect_crashes(page, "w1")
+
+
+def test_reloads_drop_no_run_of_another_tab(window: BrowserContext, play: str) -> None:
+    first, second = visit(window, play), visit(window, play)
+    crash(first, "w1")
+    crash(second, "w3")
+    for number in range(MAX_RUNS - 2):
+        first.request.post(f"{play}api", data={"op": "open", "run": f"other {number}"})
+
+    for _ in range(2):
+        first.reload()
+        expect_crashes(first, "w1")
+
+    crash(second, "w2")
+
+
+def test_each_tab_of_lab_play_has_its_own_run(window: BrowserContext, tmp_path: Path) -> None:
+    file = tmp_path / "raft.py"
+    file.write_text(source("raft"), encoding="utf-8")
+    with running(tmp_path, "lab", "play", str(file)) as address:
+        first = visit(window, address)
+        crash(first, "m1")
+        second = duplicate(first)
+        expect_crashes(second, "m1")
+        crash(second, "m2")
+
+        file.write_text("class Raft(", encoding="utf-8")
+        expect(visit(window, address).locator("#notice .error")).to_contain_text("SyntaxError")
+        first.reload()
+        crash(first, "m3")
+        expect_crashes(first, "m1", "m3")
+
+
+def test_a_challenge_is_not_passed_by_the_run_of_another_tab(window: BrowserContext, tmp_path: Path) -> None:
+    with running(tmp_path, "learn") as address:
+        first = visit(window, f"{address}#lesson={LESSONS[11]}&step=challenge")
+        expect(first.locator("#lesson-next")).to_be_enabled()
+        title = first.inner_text("#question")
+        second = visit(window, f"{address}#lesson={LESSONS[1]}&step=challenge")
+        solve_lesson_2(second)
+
+        for _ in range(2):
+            with first.expect_response(lambda response: '"check"' in (response.request.post_data or "")):
+                press(first, "Check")
+            expect(first.locator(".result-text")).to_contain_text("Not yet")
+
+        assert first.inner_text("#question") == title
+        assert passed_lessons(first) == [2]
+
+
+def solve_lesson_2(page: Page) -> None:
+    expect(page.locator("#lesson-next")).to_be_enabled()
+    page.fill("#value", "x=5")
+    press(page, "Propose")
+    expect(page.locator("#done li")).to_have_count(1)
+    choose(page, "m4", "Restart")
+    expect(page.locator("#done li")).to_have_count(2)
+    press(page, "Check")
+    expect(page.locator(".result-text")).to_contain_text("Challenge passed")
+
+
+def passed_lessons(page: Page) -> list[int]:
+    press(page, "Lessons")
+    expect(page.locator("dialog .number")).to_have_count(len(LESSONS))
+    marks = page.locator("dialog .number").all_inner_texts()
+    page.keyboard.press("Escape")
+    return [number for number, mark in enumerate(marks, 1) if mark == "✓"]
