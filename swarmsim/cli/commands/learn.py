@@ -54,7 +54,7 @@ def learn(
         address += f"#lesson={quote(first)}" if first else ""
         announce_page(f"The lessons are at {address} (Ctrl-C stops the server)", address, browser)
 
-    start = f'openClassroom(LESSONS, httpTransport("api"), [{LINK}]);'
+    start = f'openClassroom(LESSONS, httpTransport("api"), [{LINK}], askServer);'
     workers, new_session = WorkerProcesses(), partial(Classroom, files, first)
     serve(new_session(), port, on_started, extension(lessons, start), new_session, lab_routes(workers), workers.close)
     return 0

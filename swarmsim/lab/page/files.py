@@ -60,7 +60,7 @@ def lab_page(host: str) -> str:
         }
         for name, title in TITLES.items()
     ]
-    modules = [static("python.js"), static("storage.js"), *(_read(f"page/static/{name}") for name in MODULES)]
+    modules = [*map(static, ("python.js", "storage.js", "progress.js")), *(_read(f"page/static/{n}") for n in MODULES)]
     code = bundle_script(("dom.js",), "\n".join([*modules, f"openLab({embed_json(labs)}, {host});"]))
     # An animation is opened from a blob, so it inherits this policy. CodeMirror generates its style.
     policy = f"default-src 'none'; script-src 'self' {csp_hash(code)} {csp_hash(bundle_script())}; {POLICY}; "

@@ -19,6 +19,7 @@ from swarmsim.tools.play.server import ExtraRoute
 from . import codemirror
 from .files import lab_page, playground_page
 from .processes import WorkerProcesses
+from .progress import ProgressFolder
 from .versions import VersionFolder
 
 #: Without a network, npm would otherwise retry for minutes.
@@ -28,6 +29,7 @@ _NPM_OPTIONS = ("--fetch-retries=0", "--fetch-timeout=15000")
 def lab_routes(workers: WorkerProcesses) -> list[ExtraRoute]:
     """Return the routes. Nothing is fetched, written or started until the page is opened."""
     versions = VersionFolder(_user_folder("XDG_DATA_HOME", ".local/share") / "labs")
+    progress = ProgressFolder(versions.folder / "progress")
     editor: dict[str, bytes] = {}
     fetching = threading.Lock()
 
@@ -46,6 +48,8 @@ def lab_routes(workers: WorkerProcesses) -> list[ExtraRoute]:
         "load-versions": versions.load,
         "save-version": versions.save,
         "delete-version": versions.delete,
+        "load-progress": progress.load,
+        "save-progress": progress.save,
         "fetch-editor": fetch_editor,
     }
     return [

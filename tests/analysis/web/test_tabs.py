@@ -11,11 +11,13 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import Browser, BrowserContext, Page, expect
+from playwright.sync_api import Browser, BrowserContext, Page, Response, expect
 
 from swarmsim.tools.play.lessons import lesson_files
 from swarmsim.tools.play.runs import MAX_RUNS
+from swarmsim.tools.play.server import MAX_REQUEST
 from tests.lab.bugs import source
+from tests.lab.page_steps import start_check, upload
 from .browser import TIMEOUT
 from .driver import LAPTOP, chromium, press
 
@@ -111,6 +113,7 @@ def test_a_link_in_a_second_tab_leaves_the_first_tab_its_run(window: BrowserCont
     crash(first, "w2")
 
     second = visit(window, link)
+    expect(second.locator("#question")).to_have_text("What happens?")
     crash(second, "m3")
 
     crash(first, "m2")
@@ -234,3 +237,77 @@ def passed_lessons(page: Page) -> list[int]:
     marks = page.locator("dialog .number").all_inner_texts()
     page.keyboard.press("Escape")
     return [number for number, mark in enumerate(marks, 1) if mark == "✓"]
+
+
+def is_saving(response: Response) -> bool:
+    return response.url.endswith("save-progress")
+
+
+def pass_lesson_2(window: BrowserContext, address: str) -> Page:
+    page = visit(window, f"{address}#lesson={LESSONS[1]}&step=challenge")
+    with page.expect_response(is_saving):
+        solve_lesson_2(page)
+    return page
+
+
+def test_the_progress_of_all_tabs_survives_a_restart(window: BrowserContext, tmp_path: Path) -> None:
+    step = f"#lesson={LESSONS[0]}&step=2"
+    with running(tmp_path, "learn") as address:
+        lesson, lab = visit(window, address + step), visit(window, f"{address}lab.html")
+        upload(lab, source("raft"))
+        pass_lesson_2(window, address)
+        with lesson.expect_response(lambda r: is_saving(r) and '"isWatched":true' in (r.request.post_data or "")):
+            lesson.locator(".choice").first.click()
+        prediction = lesson.inner_text(".question")
+        with lab.expect_response(is_saving):
+            start_check(lab, "elections", "1")
+        for guarded, headers, status in (("lab", {"Origin": "null"}, 403), ("../lab", {}, 404)):
+            for name in ("load-progress", "save-progress"):
+                assert lab.request.post(f"{address}{guarded}/{name}", data="[]", headers=headers).status == status
+        assert lab.request.post(f"{address}lab/save-progress", data=" " * (MAX_REQUEST + 1)).status == 413
+
+    with running(tmp_path, "learn") as address:
+        expect(visit(window, f"{address}lab.html").locator("#status")).to_have_text("PASS elections")
+        lesson = visit(window, address + step)
+        expect(lesson.locator(".question")).to_have_text(prediction, use_inner_text=True)
+        assert passed_lessons(lesson) == [2]
+        press(lesson, "Lessons")
+        with lesson.expect_response(is_saving):
+            press(lesson, "Forget my predictions")
+
+    with running(tmp_path, "learn") as address:
+        lesson = visit(window, address + step)
+        expect(lesson.locator(".choice")).to_have_count(3)
+        assert passed_lessons(lesson) == [2]
+
+
+def test_progress_that_cannot_be_saved_or_read_is_reported_and_kept(window: BrowserContext, tmp_path: Path) -> None:
+    folder = tmp_path / "swarmsim/labs/progress"
+    folder.parent.mkdir(parents=True)
+    folder.write_text("a file in the folder's place")
+    with running(tmp_path, "learn") as address:
+        page = pass_lesson_2(window, address)
+        expect(page.locator("#notice .error")).to_contain_text("not saved")
+        assert folder.read_text() == "a file in the folder's place"
+
+        folder.unlink()
+        with page.expect_response(is_saving):
+            page.reload()
+        [file] = folder.iterdir()
+        file.write_text("{")
+
+    with running(tmp_path, "learn") as address:
+        expect(visit(window, address).locator("#notice .error")).to_contain_text(str(file))
+        assert file.read_text() == "{"
+
+
+def test_progress_in_the_storage_of_an_earlier_release_is_taken_over(window: BrowserContext, tmp_path: Path) -> None:
+    with running(tmp_path, "learn") as address:
+        page = visit(window, address)
+        expect(page.locator("#panel")).to_have_attribute("aria-busy", "false")
+        page.evaluate("name => localStorage['swarmsim-passed-lessons'] = JSON.stringify([name])", LESSONS[2])
+        with page.expect_response(is_saving):
+            page.reload()
+
+    with running(tmp_path, "learn") as address:
+        assert passed_lessons(visit(window, address)) == [3]

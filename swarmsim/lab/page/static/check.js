@@ -16,8 +16,9 @@ export function parseSeeds(text) {
 }
 
 export class Checker {
-  constructor(runner, lab, onProgress) {
+  constructor(runner, store, lab, onProgress) {
     this.runner = runner;
+    this.store = store;
     this.lab = lab;
     this.onProgress = onProgress;
     /** @type {Record<string, any>} The latest check of each stage. `state` is "" until it has finished. */
@@ -29,7 +30,7 @@ export class Checker {
 
   /** Load the verdicts of earlier visits. Return the report to show for this code, if there is one. */
   restore(code) {
-    for (const name of Object.keys(this.lab.stages)) this.stages[name] = loadVerdict(this.lab, name);
+    for (const name of Object.keys(this.lab.stages)) this.stages[name] = loadVerdict(this.store, this.lab, name);
     const current = Object.values(this.stages).filter((stage) => stage?.code === code);
     const latest = current.toSorted((a, b) => a.time - b.time).at(-1);
     this.names = current.filter(({ time }) => time === latest.time).map(({ report }) => report.stage);
@@ -58,7 +59,7 @@ export class Checker {
     const stage = this.stages[name];
     Object.assign(stage, await this.runner.call("continue_check", name, stage.runs));
     if (stage.report) stage.report.code = stage.code;
-    if (stage.state) saveVerdict(this.lab, name, stage);
+    if (stage.state) saveVerdict(this.store, this.lab, name, stage);
     this.onProgress();
   }
 

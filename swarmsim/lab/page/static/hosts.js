@@ -1,22 +1,11 @@
 // @ts-check
 // What differs between the static site and `swarmsim learn`: where Python runs, and whether there is a server to ask.
 
+import { askServer } from "../../../tools/play/static/progress.js";
 import { NEEDS_SERVER_MESSAGE, PythonWorker } from "../../../tools/play/static/python.js";
 
 /** A worker that is still busy this long after a stop is replaced. Starting another one takes a few seconds. */
 const STOP_TIMEOUT_MS = 1000;
-
-/** Call a function of `swarmsim.lab.page.routes`. */
-async function askServer(name, ...values) {
-  const request = { method: "POST", body: JSON.stringify(values), keepalive: name === "end-worker" };
-  const response = await fetch(`lab/${name}`, request).catch(() => {
-    throw new Error("swarmsim learn does not answer");
-  });
-  if (!response.ok) throw new Error(`swarmsim learn answered with status ${response.status}`);
-  const { answer, failure } = await response.json();
-  if (failure) throw new Error(failure);
-  return answer;
-}
 
 /** A child process of `swarmsim learn`, with the methods of `PythonWorker`. */
 class ProcessWorker {
@@ -31,8 +20,9 @@ class ProcessWorker {
   }
 }
 
-export const LOCAL_HOST = { ask: askServer, startWorker: () => new ProcessWorker() };
+export const LOCAL_HOST = { keepsFiles: true, ask: askServer, startWorker: () => new ProcessWorker() };
 export const STATIC_HOST = {
+  keepsFiles: false,
   ask: async () => null,
   startWorker() {
     if (window.location.protocol === "file:") throw new Error(NEEDS_SERVER_MESSAGE);

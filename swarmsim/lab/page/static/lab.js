@@ -3,6 +3,7 @@
 // code, and the student's code runs only after she presses Check or "Run my code".
 
 import { find, h, patch } from "../../../analysis/web/static/dom.js";
+import { ProgressStore } from "../../../tools/play/static/progress.js";
 import { loadTypedTexts, saveTypedTexts } from "../../../tools/play/static/storage.js";
 import { Checker, parseSeeds } from "./check.js";
 import { CodePane, showMessage } from "./code.js";
@@ -39,7 +40,8 @@ class LabPage {
     this.stageNames = Object.keys(lab.stages);
     this.requiredStages = this.stageNames.filter((name) => !lab.optional.includes(name));
     this.code = new CodePane(host, lab, () => this.render());
-    this.checker = new Checker(new LabRunner(host, lab.name), lab, () => this.onProgress());
+    this.store = new ProgressStore(host.keepsFiles ? host.ask : null, showMessage);
+    this.checker = new Checker(new LabRunner(host, lab.name), this.store, lab, () => this.onProgress());
     this.playRunner = new LabRunner(host, lab.name);
     this.log = new LogPane(lab.name);
     this.tab = "handout";
@@ -58,7 +60,9 @@ class LabPage {
     const all = this.lab.optional.length ? `Stages 1 to ${this.requiredStages.length}` : "All stages";
     patch(find("chosen-stage"), [h("option", { value: "" }, all), options]);
     this.readAddress();
+    const warning = await this.store.load();
     await this.code.open();
+    if (warning) showMessage(warning);
     const restored = this.checker.restore(this.code.text);
     if (restored) this.showReport(restored);
     this.bindControls();

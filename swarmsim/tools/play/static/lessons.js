@@ -5,7 +5,7 @@
 import { blockMarkup, find, h, inlineMarkup, patch, prefersReducedMotion } from "../../../analysis/web/static/dom.js";
 import { openLive } from "../../../analysis/web/static/live.js";
 import { Playground, isPlaygroundUrl } from "./playground.js";
-import { StepProgress, passedLessons } from "./progress.js";
+import { LessonProgress, ProgressStore } from "./progress.js";
 import { resumeRun, saveRun, showAddress } from "./runs.js";
 
 /** The value of `setup.place.scene` during a lesson's challenge. */
@@ -16,11 +16,15 @@ const CHALLENGE_SCENE = -1;
  * @param {any[]} lessons
  * @param {import("../../../analysis/web/static/live.js").Transport} transport
  * @param {any[]} links additional items for the page's header
+ * @param {typeof import("./progress.js").askServer | null} ask reaches the server that keeps the progress, if any
  */
-export async function openClassroom(lessons, transport, links = []) {
-  const classroom = new Classroom(await openLive(transport), lessons, links);
+export async function openClassroom(lessons, transport, links = [], ask = null) {
+  const page = await openLive(transport);
+  const store = new ProgressStore(ask, (problem) => page.notify(problem, true));
+  const warning = await store.load();
+  const classroom = new Classroom(page, lessons, links, new LessonProgress(store));
   window.addEventListener("hashchange", () => classroom.openFromUrl());
-  classroom.openFromUrl();
+  classroom.openFromUrl().then(() => warning && page.notify(warning, true));
   return classroom;
 }
 
@@ -36,7 +40,7 @@ function newAttempt() {
 
 class Classroom {
   /** @param {import("../../../analysis/web/static/live.js").LivePage} page */
-  constructor(page, lessons, links) {
+  constructor(page, lessons, links, progress) {
     this.page = page;
     this.lessons = lessons;
     this.links = links;
@@ -45,7 +49,7 @@ class Classroom {
     this.index = 0;
     /** True once the simulation has caught up with the step that the panel shows. */
     this.isReady = false;
-    this.progress = new StepProgress();
+    this.progress = progress;
     this.challenge = newAttempt();
     /** The address under which the challenge's actions are saved, or "" outside a challenge. */
     this.savedAs = "";
@@ -258,7 +262,7 @@ class Classroom {
     if (response.ok && revision === page.revision) {
       challenge.verdict = response;
       if (!response.passed) challenge.failures++;
-      else if (!challenge.showsSolution) passedLessons(this.lesson.name);
+      else if (!challenge.showsSolution) this.progress.pass(this.lesson);
     }
     this.render();
     this.scrollToResult();
@@ -300,7 +304,7 @@ class Classroom {
       const { title, number } = part;
       const isChallenge = i === lesson.steps.length;
       const label = isChallenge ? `Challenge: ${title}` : `Step ${number}: ${title}`;
-      const done = isChallenge ? passedLessons().has(lesson.name) : this.progress.get(lesson, part).isWatched;
+      const done = isChallenge ? this.progress.hasPassed(lesson) : this.progress.get(lesson, part).isWatched;
       const attributes = {
         class: done ? "done" : "",
         title: label,
@@ -429,14 +433,13 @@ class Classroom {
   }
 
   openLessonList() {
-    const passed = passedLessons();
     const item = (lesson, i) => {
       const onclick = () => {
         this.page.actions.leaveDialog();
         this.open(lesson, 0);
       };
       const isWatched = lesson.steps.every((step) => this.progress.get(lesson, step).isWatched);
-      const mark = (lesson.challenge ? passed.has(lesson.name) : isWatched)
+      const mark = (lesson.challenge ? this.progress.hasPassed(lesson) : isWatched)
         ? h("span.number.done", { role: "img", "aria-label": "passed" }, "✓")
         : h("span.number", null, i + 1);
       return h(

@@ -1,31 +1,132 @@
 // @ts-check
-// Saves a student's answers in localStorage.
+// Keeps a student's progress: her predictions, the lessons that she has passed, and the verdicts of her labs. Each is an
+// item of its own in localStorage, so tabs cannot undo each other's work. A browser has separate storage for each port,
+// so `swarmsim learn` also keeps the items as files. Of two items with the same key, the one `saved` later counts.
 
-import { readStorage, writeStorage } from "./storage.js";
+import { readStorage, removeStorage, writeStorage } from "./storage.js";
 
-const [PASSED_KEY, STEPS_KEY] = ["swarmsim-passed-lessons", "swarmsim-watched-steps"];
+export const VERDICT_PREFIX = "swarmsim-verdict-";
+const [PASSED_PREFIX, STEP_PREFIX] = ["swarmsim-passed ", "swarmsim-step "];
+/** Browsers let requests with 64 kB in all outlive their page. */
+const MAX_KEEPALIVE_LENGTH = 2000;
 
-/** Return the names of the lessons whose challenge was passed in this browser. First add `newlyPassed`, if given. */
-export function passedLessons(newlyPassed = "") {
-  const saved = readStorage("localStorage", PASSED_KEY);
-  const names = new Set(Array.isArray(saved) ? saved : []);
-  if (newlyPassed) writeStorage("localStorage", PASSED_KEY, [...names.add(newlyPassed)]);
-  return names;
+/** Call a function of `swarmsim.lab.page.routes`. A short request is also sent if the page is being left. */
+export async function askServer(name, ...values) {
+  const body = JSON.stringify(values);
+  const keepalive = body.length < MAX_KEEPALIVE_LENGTH;
+  const response = await fetch(`lab/${name}`, { method: "POST", body, keepalive }).catch(() => {
+    throw new Error("swarmsim learn does not answer");
+  });
+  if (!response.ok) throw new Error(`swarmsim learn answered with status ${response.status}`);
+  const { answer, failure } = await response.json();
+  if (failure) throw new Error(failure);
+  return answer;
+}
+
+export class ProgressStore {
+  /**
+   * @param {typeof askServer | null} ask is null on the static site
+   * @param {(problem: string) => void} onProblem
+   */
+  constructor(ask, onProblem) {
+    this.ask = ask;
+    this.onProblem = onProblem;
+    /** @type {Map<string, any>} The items that localStorage has refused. */
+    this.unstored = new Map();
+  }
+
+  /** Take the items that are newer on the server, and send it those that are newer here. Return a warning, or "". */
+  async load() {
+    this.convertEarlierFormat();
+    if (!this.ask) return "";
+    try {
+      const { items, unreadable } = await this.ask("load-progress");
+      const onServer = new Map(items.map(({ key, saved }) => [key, saved]));
+      for (const item of items) if (item.saved > this.savedAt(item.key)) this.keep(item.key, item);
+      const isNewer = (key) => !onServer.has(key) || this.savedAt(key) > onServer.get(key);
+      await Promise.all(this.keys.filter(isNewer).map((key) => this.send(key)));
+      return unreadable.length ? `Some of your progress cannot be read, and is left out: ${unreadable.join(", ")}` : "";
+    } catch (error) {
+      return `Your progress may be incomplete: ${error instanceof Error ? error.message : error}`;
+    }
+  }
+
+  /** Up to 0.12.0, all passed lessons were one item, and all steps another. */
+  convertEarlierFormat() {
+    const passed = readStorage("localStorage", "swarmsim-passed-lessons");
+    const steps = Object.entries(readStorage("localStorage", "swarmsim-watched-steps") ?? {});
+    const add = (key, item) => this.get(key) ?? this.keep(key, item);
+    for (const name of Array.isArray(passed) ? passed : []) add(PASSED_PREFIX + name, {});
+    for (const [name, step] of steps) add(STEP_PREFIX + name, step);
+  }
+
+  get keys() {
+    const keys = new Set(this.unstored.keys());
+    try {
+      for (const key of Object.keys(localStorage)) keys.add(key);
+    } catch {
+      // storage is disabled
+    }
+    return [...keys].filter((key) => [VERDICT_PREFIX, PASSED_PREFIX, STEP_PREFIX].some((one) => key.startsWith(one)));
+  }
+
+  get(key) {
+    return this.unstored.get(key) ?? readStorage("localStorage", key);
+  }
+
+  savedAt(key) {
+    return this.get(key)?.saved ?? 0;
+  }
+
+  set(key, fields) {
+    const isStored = this.keep(key, { ...fields, saved: Math.max(Date.now(), this.savedAt(key) + 1) });
+    const report = (reason) => this.onProblem(`Your progress is not saved (${reason}).`);
+    if (this.ask) this.send(key).catch((error) => report(error.message));
+    else if (!isStored) report("this browser's storage is full or disabled");
+  }
+
+  /** Keep an item in this browser. Return whether it will outlast the page. */
+  keep(key, item) {
+    const isStored = writeStorage("localStorage", key, item);
+    if (isStored) this.unstored.delete(key);
+    else {
+      this.unstored.set(key, item);
+      if (key.startsWith(VERDICT_PREFIX)) removeStorage("localStorage", key); // an older verdict must not come back
+    }
+    return isStored;
+  }
+
+  async send(key) {
+    await this.ask?.("save-progress", { ...this.get(key), key, saved: Math.max(1, this.savedAt(key)) });
+  }
 }
 
 function stepStorageKey(lesson, step) {
-  return `${lesson.name} ${step.number} ${step.title}`;
+  return `${STEP_PREFIX}${lesson.name} ${step.number} ${step.title}`;
 }
 
-/** A student's progress in each step. Steps and choices are keyed by text, so edited lessons do not get old answers. */
-export class StepProgress {
-  constructor() {
-    this.steps = { ...readStorage("localStorage", STEPS_KEY) };
+/** The progress in lessons. Steps and choices are keyed by text, so edited lessons do not get old answers. */
+export class LessonProgress {
+  /** @param {ProgressStore} store */
+  constructor(store) {
+    this.store = store;
+    /** The steps as this page knows them, so that another tab cannot end a step that is being watched here. */
+    this.steps = new Map();
+  }
+
+  hasPassed(lesson) {
+    return Boolean(this.store.get(PASSED_PREFIX + lesson.name));
+  }
+
+  pass(lesson) {
+    this.store.set(PASSED_PREFIX + lesson.name, {});
   }
 
   /** Return a step's progress. `choice` starts at 1; it is 0 without a question, and undefined if not started. */
   get(lesson, step) {
-    const { text, isWatched } = this.steps[stepStorageKey(lesson, step)] ?? {};
+    const key = stepStorageKey(lesson, step);
+    if (!this.steps.has(key)) this.steps.set(key, this.store.get(key));
+    const { text, isWatched } = this.steps.get(key) ?? {};
     let choice;
     if (step.ask) choice = step.choices.indexOf(text) + 1 || undefined;
     else if (text === "") choice = 0;
@@ -33,14 +134,13 @@ export class StepProgress {
   }
 
   set(lesson, step, choice, isWatched) {
-    const update = { [stepStorageKey(lesson, step)]: { text: step.choices[choice - 1] ?? "", isWatched } };
-    // Merge with the stored steps, because another tab may have added some.
-    this.steps = { ...this.steps, ...readStorage("localStorage", STEPS_KEY), ...update };
-    writeStorage("localStorage", STEPS_KEY, this.steps);
+    this.steps.delete(stepStorageKey(lesson, step));
+    this.store.set(stepStorageKey(lesson, step), { text: step.choices[choice - 1] ?? "", isWatched });
   }
 
+  /** Forget the steps. An empty item takes the place of each, so that no older copy comes back. */
   clear() {
-    this.steps = {};
-    writeStorage("localStorage", STEPS_KEY, this.steps);
+    this.steps.clear();
+    for (const key of this.store.keys) if (key.startsWith(STEP_PREFIX)) this.store.set(key, {});
   }
 }

@@ -10,12 +10,25 @@ export function readStorage(storage, key) {
   }
 }
 
-/** @param {"localStorage" | "sessionStorage"} storage */
+/**
+ * Return whether the value was stored.
+ * @param {"localStorage" | "sessionStorage"} storage
+ */
 export function writeStorage(storage, key, value) {
   try {
     window[storage].setItem(key, JSON.stringify(value));
+    return true;
   } catch {
-    // storage is disabled or full; the page itself still has the value
+    return false; // storage is disabled or full
+  }
+}
+
+/** @param {"localStorage" | "sessionStorage"} storage */
+export function removeStorage(storage, key) {
+  try {
+    window[storage].removeItem(key);
+  } catch {
+    // storage is disabled
   }
 }
 
