@@ -136,6 +136,22 @@ def test_the_site_plays_a_lesson_and_has_the_digest_of_cpython(address: str, sta
 
 
 @pytest.mark.slow
+def test_the_site_keeps_the_progress_of_two_tabs_in_the_browser(address: str, started: Browser) -> None:
+    with started.new_context(reduced_motion="reduce") as window:
+        pages = [window.new_page(), window.new_page()]
+        for page, place in zip(pages, ("01-elections&step=2", "07-reconciliation"), strict=True):
+            page.goto(f"{address}#lesson={place}")
+            expect(page.locator(".choice").first).to_be_enabled()
+        for page in pages:
+            page.locator(".choice").first.click()
+            expect(page.locator(".result-text")).not_to_be_empty()
+
+        for page in pages:
+            page.reload()
+            expect(page.locator(".steps .done")).to_have_count(1)
+
+
+@pytest.mark.slow
 def test_the_first_lesson_appears_without_python(address: str, started: Browser) -> None:
     with tab(started, "about:blank") as page:
         page.route("**/worker.js", lambda route: route.fulfill(body="", content_type="text/javascript"))

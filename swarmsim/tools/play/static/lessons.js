@@ -20,6 +20,7 @@ const CHALLENGE_SCENE = -1;
  */
 export async function openClassroom(lessons, transport, links = [], ask = null) {
   const page = await openLive(transport);
+  if (!page.position) return null; // the page shows the error
   const store = new ProgressStore(ask, (problem) => page.notify(problem, true));
   const warning = await store.load();
   const classroom = new Classroom(page, lessons, links, new LessonProgress(store));
