@@ -11,7 +11,9 @@ from __future__ import annotations
 import re
 import shutil
 import sys
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.api.states import NodeState
@@ -35,10 +37,23 @@ SHORT_NAME_WIDTH, MAX_NAME_WIDTH = 8, 12
 SOLID_LINE, DOTTED_LINE, GAP = "│", "┊", " "
 OFF, DOWN, UNKNOWN = "×", "D", "?"
 _MARKS = {NodeState.DOWN: DOWN, NodeState.UNKNOWN: UNKNOWN}
+_IS_WRAPPED = ContextVar("is_wrapped", default=True)
+
+
+@contextmanager
+def unwrapped() -> Iterator[None]:
+    """Keep each paragraph on one line, whatever the terminal, for a browser to wrap."""
+    token = _IS_WRAPPED.set(False)
+    try:
+        yield
+    finally:
+        _IS_WRAPPED.reset(token)
 
 
 def page_width() -> int:
     """Return the width at which text is wrapped: `WIDTH`, or down to 80 in a narrower terminal."""
+    if not _IS_WRAPPED.get():
+        return sys.maxsize
     return max(80, min(WIDTH, shutil.get_terminal_size((WIDTH, 0)).columns)) if sys.stdout.isatty() else WIDTH
 
 

@@ -85,7 +85,7 @@ def report_lines(
     remarks = _remark_lines(result)
     if again is None and result.state == "PASS":
         remarks += _wrapped([offer_fault(result)])
-    harm = _harm_lines(result, missing_data, is_brief=True)
+    harm = harm_lines(result, missing_data, is_brief=True)
     rest = _join_sections([harm, remarks, _verdict_list(result, has_times=True), footer])
     header = header_lines(result)
     room = max(MIN_TIMELINE_LINES, MAX_LINES - len(header) - len(rest) - 1)
@@ -130,7 +130,7 @@ def full_lines(result: RunResult, figure: str | None = None, written: Sequence[s
     sections = [
         [*_opening(result), *_timeline(result, missing_data)],
         [*verdict_lines(result.verdicts, result.scenario.file), *_outcome_section(result, is_brief=False)],
-        _harm_lines(result, missing_data),
+        harm_lines(result, missing_data),
         _warning_lines(result),
         docker_lines(result.history),
         _table_at_deadline(result),
@@ -169,7 +169,7 @@ def _timeline(result: RunResult, missing_data: Sequence[MissingData], room: int 
     return [] if result.history.ready is None else timeline_lines(result, missing_data, room)
 
 
-def _harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief: bool = False) -> list[Line]:
+def harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief: bool = False) -> list[Line]:
     from .lost_data import data_outside_volumes
     from .settings import settings_of_parts
     from .summary import service_lines
@@ -362,21 +362,10 @@ def _run_length(result: RunResult) -> str:
 
 
 def remarks(result: RunResult) -> list[str]:
-    """Return an HTML report's remarks: modifications, why the swarm did not recover, hidden outages and warnings."""
-    from .failing_nodes import describe_failing_nodes
+    """Return an HTML report's remarks: why the swarm did not recover, the warnings, and what Docker hides."""
     from .hidden_outages import describe_hidden_outages
-    from .old_addresses import explain_old_addresses
-    from .outcomes import outcome_lines
 
-    judgement = result.judgement
-    is_plain = not (judgement.findings or judgement.disabled)
-    reasons = () if is_plain else map(str.strip, outcome_lines(judgement, result.verdicts))
-    unreachable = list(describe_unreachable(result.history).values())[:3]
-    causes = [*_lasting_causes(result.history), *unreachable, *describe_hidden_outages(result.history)]
-    causes += describe_failing_nodes(result.history) + explain_old_addresses(result.history, result.history.end)
-    now = filter(None, [result.scenario.describe_now()])
-    warnings = [unused.warning for unused in result.unused]
-    return [*now, *describe_modifications(result), *reasons, *causes, *warnings, *replay_notes(result)]
+    return [*(line.text.strip() for line in _remark_lines(result)), *describe_hidden_outages(result.history)]
 
 
 def describe_modifications(result: RunResult) -> list[str]:

@@ -15,112 +15,64 @@ from swarmsim.trace.recorder import Trace
 from swarmsim.trace.saved import SavedTrace, file_lines
 from swarmsim.version import __version__
 from ..checks import verdicts_of
-from ..checks.outcome import Finding
 from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
 from ..checks.rows import VerdictRow, verdict_rows
 from ..checks.safety.raft_safety import RaftSafety
 from ..checks.safety.task_transitions import TaskTransitions
-from ..checks.verdict import FAIL, UNKNOWN, Broken, Explanation, State, Verdict
+from ..checks.verdict import FAIL, UNKNOWN, Explanation, State, Verdict
 from ..checks.violation import Violation
 from ..history.long_runs import is_long
-from .lost_data import find_missing_data
+from .answer import Answer, answer_of
+from .columns import unwrapped
 from .page import facts, remarks
-from .summary import describe_worst_data_loss
+
+#: The fields of `SavedResult` that describe the file, and not the run.
+_NOT_RECORDED = ("is_truncated", "warnings")
 
 
 def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
-    """Convert a verdict to plain data. Add any new field of `Verdict` here and in `verdict_from_json`."""
-    return {
-        "name": verdict.name,
-        "state": str(verdict.state),
-        "seen": verdict.seen,
-        "line": verdict.line,
-        "details": list(verdict.details),
-        "always": verdict.always,
+    explanation = verdict.explanation or Explanation("")
+    return vars(verdict) | {
         "broken": [item._asdict() for item in verdict.broken],
-        "at": verdict.at,
-        "deadline": verdict.deadline,
-        "caveat": verdict.caveat,
         "violations": [item.to_json() for item in verdict.violations],
         "tolerated": [item.to_json() for item in verdict.tolerated],
-        "undisturbed": verdict.undisturbed,
-        "is_untested": verdict.is_untested,
-        "violates": verdict.violates,
-        "caveat_kind": verdict.caveat_kind,
-        "explanation": verdict.explanation[:3] if verdict.explanation else None,
-        "summary": verdict.explanation.summary if verdict.explanation else "",
-        "remarks": verdict.explanation.remarks if verdict.explanation else (),
-        "sentence": verdict.sentence,
-        "hidden_from": verdict.hidden_from,
-        "note": verdict.note,
-        "exceeded_at": verdict.exceeded_at,
-        "is_cut_short": verdict.is_cut_short,
-        "counted": verdict.counted,
+        "explanation": explanation[:3] if verdict.explanation else None,
+        "summary": explanation.summary,
+        "remarks": explanation.remarks,
     }
 
 
-def verdict_from_json(data: Mapping[str, Any]) -> Verdict:
-    """Reverse `verdict_to_json`. Keys that were added later must be optional, so that older traces still open."""
-    headline, details, causes = data.get("explanation") or ("", (), ())
-    summary, remarks = str(data.get("summary", "")), tuple(map(str, data.get("remarks", ())))
-    explanation = Explanation(str(headline), tuple(map(str, details)), tuple(map(str, causes)), summary, remarks)
-    return Verdict(
-        name=str(data["name"]),
-        state=State(data["state"]),
-        seen=str(data["seen"]),
-        line=int(data["line"]),
-        details=tuple(map(str, data["details"])),
-        always=bool(data["always"]),
-        broken=tuple(Broken(int(b["at"]), int(b["seq"]), str(b["property"]), str(b["text"])) for b in data["broken"]),
-        at=None if data["at"] is None else int(data["at"]),
-        deadline=None if data.get("deadline") is None else int(data["deadline"]),
-        caveat=str(data.get("caveat", "")),
-        violations=tuple(map(Violation.from_json, data["violations"])),
-        tolerated=tuple(map(Violation.from_json, data["tolerated"])),
-        undisturbed=bool(data.get("undisturbed")),
-        is_untested=bool(data.get("is_untested")),
-        violates=str(data.get("violates", "")),
-        caveat_kind=str(data.get("caveat_kind", "")),
-        explanation=explanation if headline else None,
-        sentence=str(data.get("sentence", "")),
-        hidden_from=None if data.get("hidden_from") is None else int(data["hidden_from"]),
-        note=str(data.get("note", "")),
-        exceeded_at=None if data.get("exceeded_at") is None else int(data["exceeded_at"]),
-        is_cut_short=bool(data.get("is_cut_short")),
-        counted=tuple(map(int, data.get("counted", ()))),
-    )
+def _verdict_fields(data: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the fields of a verdict, for pydantic to validate. Those that an older trace lacks get their defaults."""
+    texts = data.get("explanation")
+    return {
+        **data,
+        "violations": list(map(Violation.from_json, data["violations"])),
+        "tolerated": list(map(Violation.from_json, data["tolerated"])),
+        "explanation": [*texts, data.get("summary", ""), data.get("remarks", ())] if texts else None,
+    }
 
 
 def trace_lines(result: RunResult) -> Iterator[str]:
     """Return the lines of a run's trace file, including their newlines."""
-    scenario = result.scenario
+    saved = result_to_save(result)
     recorded = {
-        "state": result.state,
+        **{key: value for key, value in vars(saved).items() if key not in _NOT_RECORDED},
         "verdicts": [verdict_to_json(verdict) for verdict in result.verdicts],
         "ended_at": result.ended_at,
-        "digest": result.digest,
-        "name": scenario.name,
+        "name": result.scenario.name,
         "seed": result.seed,
-        "stack": scenario.stack.name,
-        "question": scenario.question,
-        "facts": facts(result),
-        "remarks": remarks(result),
-        "qualifiers": qualifiers(result),
         **result.judgement.to_json(),
-        "again": result.again,
-        "rows": verdict_rows(result),
     }
     if is_long(result.history):
         recorded["application"] = result.history.application
-    elif data_loss := describe_worst_data_loss(result.history, find_missing_data(result)):
-        recorded["data_loss"] = data_loss
     return (line + "\n" for line in file_lines(result.history.trace, __version__, recorded))
 
 
 @dataclass(frozen=True)
 class SavedResult:
-    """The result of a run as read from its trace file, for `replay` and `why`. Fields that the file lacks are empty."""
+    """The result of a run as its trace file has it, for the HTML report and `why`. Fields that it lacks are empty."""
 
     state: str
     verdicts: tuple[Verdict, ...]
@@ -130,12 +82,28 @@ class SavedResult:
     facts: tuple[str, ...] = ()
     remarks: tuple[str, ...] = ()
     qualifiers: tuple[str, ...] = ()
-    findings: tuple[Finding, ...] = ()
-    data_loss: str = ""
+    answer: Answer | None = None  # recorded since 0.13.0
     again: str = ""
     is_truncated: bool = False
     warnings: tuple[str, ...] = ()
     rows: tuple[VerdictRow, ...] = ()
+
+
+def result_to_save(result: RunResult) -> SavedResult:
+    with unwrapped():
+        return SavedResult(
+            state=result.state,
+            verdicts=tuple(result.verdicts),
+            digest=result.digest,
+            stack=result.scenario.stack.name,
+            question=result.scenario.question,
+            facts=tuple(facts(result)),
+            remarks=tuple(remarks(result)),
+            qualifiers=tuple(qualifiers(result)),
+            answer=answer_of(result),
+            again=result.again,
+            rows=verdict_rows(result),
+        )
 
 
 def saved_result(trace: Trace) -> SavedResult:
@@ -183,24 +151,15 @@ def _read_result(trace: SavedTrace) -> SavedResult | None:
     if data is None:
         return None
     try:
-        result = SavedResult(
-            state=str(State(data["state"])),
-            verdicts=tuple(map(verdict_from_json, data["verdicts"])),
-            facts=tuple(map(str, data["facts"])),
-            remarks=tuple(map(str, data["remarks"])),
-            qualifiers=tuple(map(str, data.get("qualifiers", ()))),
-            findings=tuple(map(Finding.from_json, data.get("findings", ()))),
-            data_loss=str(data.get("data_loss", "")),
-            digest=str(data["digest"]),
-            stack=str(data["stack"]),
-            question=str(data["question"]),
-            again=str(data["again"]),
-            rows=TypeAdapter(tuple[VerdictRow, ...]).validate_python(data.get("rows", ())),
-        )
-    except (KeyError, TypeError, ValueError, OverflowError):
+        fields = {key: value for key, value in data.items() if key not in _NOT_RECORDED}
+        fields["verdicts"] = list(map(_verdict_fields, data["verdicts"]))
+        fields["remarks"] = list(filter(None, [*data["remarks"], data.get("data_loss")]))  # a key up to 0.12.0
+        result = TypeAdapter(SavedResult).validate_python(fields | {"state": State(data["state"]).value})
+    except (AttributeError, KeyError, TypeError, ValueError, OverflowError):
         return None
     events_exist = all(0 < item.seq <= len(trace) for verdict in result.verdicts for item in verdict.broken)
-    return result if events_exist else None
+    failures = result.answer.failures if result.answer else ()
+    return result if events_exist and all(0 <= f.position < len(result.verdicts) for f in failures) else None
 
 
 def _unknown_result(trace: Trace, reason: str) -> SavedResult:

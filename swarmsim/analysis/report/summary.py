@@ -232,12 +232,6 @@ def _missing_by_heading(history: History, missing_data: Sequence[MissingData]) -
     }
 
 
-def describe_worst_data_loss(history: History, missing_data: Sequence[MissingData]) -> str:
-    """Return the most severe warning about missing data, such as `data lost: db.1 on w1 (no volume)`, or ""."""
-    warnings = _missing_by_heading(history, missing_data).items()
-    return next((f"{heading}: {join_commas(items, 2)}" for heading, items in warnings if items), "")
-
-
 def _warnings(
     history: History,
     missing_data: Sequence[MissingData],

@@ -5,7 +5,7 @@ Times are rounded down. Services share a row if they went down at the same times
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 from swarmsim.api.grouping import group_by
@@ -14,6 +14,7 @@ from ..checks.uptime_summary import assumptions, describe_outage, describe_uptim
 from ..history import History
 from ..history.down_causes import causes_in, shares, time_by_entry
 from ..history.long_runs import entry_points_by_downtime, is_long, measured_uptime, services_by_downtime
+from ..history.outage_records import OutageRecord
 from ..history.uptime import LEADER, Subject, count_all_starts_without_data, down_periods
 from .columns import wrap_each
 
@@ -38,18 +39,26 @@ def uptime_lines(history: History, room: int | None = None) -> list[str]:
         for name, text in rows:
             texts += [f"{name:<{width}}  {text}"] if len(name) <= width else [name, f"{'':<{width}}  {text}"]
         texts += ["", *sentences]
-        if shown := list(worst)[:outages]:
-            texts.append("Worst outages (at most one for each service):")
-        for text in shown:
-            names = sorted((outage.service for outage in worst[text]), key=natural_key)
-            texts.append(f"  {join_commas(names, 4 if room else len(names))} {text}")
-        if any(worst[text][0].on_one_node_since is not None for text in shown):
-            texts.append("Swarm does not move a task back when a node returns.")
-        texts += ["Assumptions:", *assumed]
+        texts += [
+            *worst_outage_texts(dict(list(worst.items())[:outages]), 4 if room else None),
+            "Assumptions:",
+            *assumed,
+        ]
         lines = [line for text in texts for line in wrap_each([text], " " * 6) or [""]]
         if room is None or len(lines) <= room:
             break
     return lines
+
+
+def worst_outage_texts(worst: Mapping[str, Sequence[OutageRecord]], max_names: int | None = None) -> Iterator[str]:
+    """Yield a heading, and an indented line for each description and the outages that share it."""
+    if worst:
+        yield "Worst outages (at most one for each service):"
+    for text, outages in worst.items():
+        names = sorted((outage.service for outage in outages), key=natural_key)
+        yield f"  {join_commas(names, max_names or len(names))} {text}"
+    if any(outages[0].on_one_node_since is not None for outages in worst.values()):
+        yield "Swarm does not move a task back when a node returns."
 
 
 def _rows(history: History, subjects: Sequence[Subject], limit: int | None, noun: str) -> Iterator[tuple[str, str]]:

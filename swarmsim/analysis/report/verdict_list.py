@@ -29,7 +29,7 @@ def verdict_list(result: RunResult, quiet: bool = False, has_times: bool = False
         is_controller = result.restarts is not None and verdict.name == result.command_verdict.name
         is_usual = is_controller or verdict.violates or (verdict in expectations and not is_answer)
         if verdict.caveat or (is_controller and result.restarts) or (is_usual and not quiet):
-            blocks[id(verdict)] = verdict_block(verdict, _texts(verdict), width=page_width())
+            blocks[id(verdict)] = verdict_block(verdict, pass_texts(verdict), width=page_width())
     shown = list(blocks)[:MAX_VERDICTS]
     in_order = sorted(result.verdicts, key=lambda verdict: verdict not in expectations)
     lines = [line for verdict in in_order if id(verdict) in shown for line in blocks[id(verdict)]]
@@ -38,7 +38,7 @@ def verdict_list(result: RunResult, quiet: bool = False, has_times: bool = False
     return lines
 
 
-def _texts(verdict: Verdict) -> list[str]:
+def pass_texts(verdict: Verdict) -> list[str]:
     """Return the sentence of a verdict that has not failed, and what that leaves out."""
     if verdict.violates:
         return [describe_pass(verdict), verdict.seen]

@@ -6,8 +6,8 @@
 
 Read `html` first: it assembles the page. `data` converts a run's `History` to JSON, and `updates` does so incrementally
 for a live run. `recording` adds the messages, timers and Raft states that the trace leaves out, and `report.sentences`
-has the text for each event. The browser only looks up the state at a given time. `uptime` draws the strips of a
-long run.
+has the text for each event. The browser only looks up the state at a given time. `verdicts` lays out the printed
+report's verdicts, and `uptime` draws the strips of a long run.
 
 The browser's code is in `static/`. It consists of plain modules, which are joined into one scope when the page is
 built.

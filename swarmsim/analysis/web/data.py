@@ -17,7 +17,6 @@ from typing import Any, TypeVar
 
 from swarmsim.api.states import NodeRole
 from swarmsim.errors import NO_DAEMON
-from swarmsim.scenario.language.properties import check_of
 from swarmsim.trace import events as ev
 from swarmsim.trace.partitions import FaultyLinks
 from swarmsim.trace.recorder import Recorded, Trace
@@ -313,11 +312,9 @@ def _verdicts_data(verdicts: Sequence[Verdict]) -> list[Json]:
             "state": str(v.state),
             "name": v.name,
             "seen": v.seen,
-            "quiet": v.is_quiet,
             "deadline": v.deadline,
             "deadline_label": v.deadline_label,
             "broken": [[violation.at, violation.text] for violation in v.broken[:MAX_VIOLATIONS]],
-            "of_violation": bool(v.violates) or any(check_of(other.violates) == v.name for other in verdicts),
             "link": links.get(v.seen, "" if v.at is None else f"#t={v.at / 1e6:.6f}"),
             "more": [[text, links.get(text, "")] for text in v.details],
         }

@@ -9,6 +9,7 @@ from swarmsim.trace.events import RunEnded
 from swarmsim.trace.recorder import Trace
 from ..checks.verdict import FAIL, PASS, Broken, Verdict
 from ..history import History
+from ..report.saved import SavedResult
 from .data import Json, run_data
 from .html import Page, render_report
 
@@ -41,11 +42,9 @@ def page_of_failure(
     violation = Broken(last.at, last.seq, rule, observation)
     verdicts = [Verdict(rule, FAIL, violation.describe(rule), broken=(violation,))]
     place = f" See line {line} of your file." if line else ""
-    failure = {"failed": True, "mistake": f"The mistake: {observation}.{place}"}
+    failure = {"mistake": f"The mistake: {observation}.{place}"}
     data = with_lab_sentences(run_data(history, verdicts)) | {"picture": picture | failure}
-    return render_report(
-        data=data, history=history, question=rule, summary=[FAIL], verdicts=verdicts, remarks=remarks, commands={}
-    )
+    return render_report(data, history, SavedResult(FAIL, tuple(verdicts), remarks=tuple(remarks)), rule)
 
 
 def page_of_pass(trace: Trace, now: Micros, remarks: Sequence[str], picture: Json) -> Page:
@@ -53,12 +52,4 @@ def page_of_pass(trace: Trace, now: Micros, remarks: Sequence[str], picture: Jso
     trace.record(RunEnded("no rule was broken"), now, 0)
     history = History(trace)
     data = with_lab_sentences(run_data(history, [])) | {"picture": picture}
-    return render_report(
-        data=data,
-        history=history,
-        question="This run broke no rule",
-        summary=[PASS],
-        verdicts=[],
-        remarks=remarks,
-        commands={},
-    )
+    return render_report(data, history, SavedResult(PASS, (), remarks=tuple(remarks)), "This run broke no rule")

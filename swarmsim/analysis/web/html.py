@@ -4,9 +4,9 @@ Nothing in the page depends on when or where it was written. Its content securit
 style, by their hashes, so no other script runs and nothing is loaded. The "picture" is the page's animated view of the
 cluster.
 
-Without JavaScript, a report shows the verdicts and the timeline. Each violated check links to its event (`#e=229`). A
-scenario that expects a violation is headed VIOLATED or SAFE. A trace without verdicts still shows violations of Raft
-safety and of task transitions, because its events prove them.
+The result is the printed report's, word for word (`report.answer`). Without JavaScript, a report shows the result and
+the timeline. A trace without verdicts still shows violations of Raft safety and of task transitions, because its events
+prove them.
 """
 
 from __future__ import annotations
@@ -14,7 +14,8 @@ from __future__ import annotations
 import json
 import re
 from base64 import b64encode
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
+from dataclasses import replace
 from functools import cache
 from hashlib import sha256
 from html import escape
@@ -25,29 +26,23 @@ from typing import Any, NamedTuple
 from swarmsim.text import capitalize_first, format_run_time, format_timestamp, natural_key
 from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import ClusterDescription
-from ..checks.explanations import explain_all
 from ..checks.impact import describe_impact
-from ..checks.outcome import Finding
-from ..checks.reservations import qualifiers
 from ..checks.result import RunResult
-from ..checks.rows import VerdictRow, verdict_rows
-from ..checks.verdict import NOTHING_SEEN, Explanation, Verdict
 from ..history import History
 from ..history.long_runs import is_long
-from ..report.columns import format_cell, short_names
+from ..report.answer import answer_from_verdicts
+from ..report.columns import format_cell, short_names, unwrapped
 from ..report.lost_data import find_missing_data
-from ..report.page import facts, remarks
-from ..report.requests import request_table
-from ..report.saved import saved_application, saved_result
-from ..report.summary import describe_worst_data_loss
-from ..report.tested_causes import Statement, describe_cause
-from .answer import sentence_html
+from ..report.requests import request_lines
+from ..report.saved import SavedResult, result_to_save, saved_application, saved_result
+from ..report.summary import service_lines
 from .data import Json, run_data
-from .markup import with_code, with_units
+from .markup import lines_html, with_code
 from .pace import initial_pace
 from .recording import Recording
-from .uptime import answer_html, uptime_html
+from .uptime import uptime_html
 from .verdict_rows import rows_html
+from .verdicts import first_screen_html, opening_link, verdicts_html
 
 #: The JavaScript modules of every page. Each module comes after those that it imports.
 SHARED_MODULES = (
@@ -59,8 +54,6 @@ MODULES = (*SHARED_MODULES, "calls.js", "main.js")
 LIVE_MODULES = (*SHARED_MODULES, "action_form.js", "action_text.js", "actions.js", "shortcuts.js", "live.js")
 #: The maximum number of nodes that get a column in the timeline table.
 MAX_COLUMNS = 8
-#: The maximum number of verdicts on the first screen.
-MAX_FAILURES = 3
 #: The height of the page in a notebook, in pixels.
 NOTEBOOK_HEIGHT = 760
 
@@ -99,35 +92,18 @@ class Page(str):
 def page(result: RunResult, cluster: ClusterDescription | None = None, recording: Recording | None = None) -> Page:
     """Return the page of a run. Without a `recording` of the run, the picture shows no messages and no timers."""
     scenario = result.scenario
-    missing_data = find_missing_data(result)
-    data = run_data(result.history, result.verdicts, scenario, missing_data)
-    data["picture"] = _picture_settings(result.history, result.state, cluster, recording)
-    disabled_rules = scenario.data.get("without") if scenario.without else None
-    commands = {"Again": result.again}
+    data = run_data(result.history, result.verdicts, scenario, find_missing_data(result))
+    data["picture"] = _picture_settings(result.history, cluster, recording)
+    saved = result_to_save(result)
     # The second command reruns the scenario with its first disabled rule enabled.
+    disabled_rules = scenario.data.get("without") if scenario.without else None
     if disabled_rules and "--with" not in result.again and result.again.endswith(f"--seed {result.seed}"):
-        commands["With the rule enabled"] = f"{result.again} --with {disabled_rules[0]}"
-    question = capitalize_first(scenario.question) or scenario.name
-    summary = [result.state, *map(str, describe_impact(result.history)), *facts(result), f"digest {result.digest[:12]}"]
-    return render_report(
-        data=data,
-        history=result.history,
-        question=question,
-        summary=summary,
-        verdicts=result.verdicts,
-        remarks=remarks(result),
-        notes=qualifiers(result),
-        findings=result.judgement.findings,
-        data_loss=describe_worst_data_loss(result.history, missing_data),
-        tested={name: describe_cause(result, name, cause) for name, cause in result.tested_causes.items()},
-        commands=commands,
-        rows=verdict_rows(result),
-    )
+        command = f"With the rule enabled: `{result.again} --with {disabled_rules[0]}`"
+        saved = replace(saved, remarks=(*saved.remarks, command))
+    return render_report(data, result.history, saved, scenario.name)
 
 
-def _picture_settings(
-    history: History, state: str, cluster: ClusterDescription | None, recording: Recording | None
-) -> Json:
+def _picture_settings(history: History, cluster: ClusterDescription | None, recording: Recording | None) -> Json:
     """Return the initial settings of the picture. A run without services opens in the Raft view."""
     whole_run_in_a_minute = {"speed": history.end / 60e6 if history.end else 1}
     return {
@@ -135,7 +111,6 @@ def _picture_settings(
         "pace": whole_run_in_a_minute if cluster is None else initial_pace(cluster),
         "view": "cluster" if history.services.by_name else "raft",
         "heartbeats": cluster is not None and cluster.probes == "exact",
-        "failed": state != "PASS",
     }
 
 
@@ -164,101 +139,54 @@ def page_of_trace(trace: Trace, name: str) -> Page:
     """Return the page of a saved trace, with the verdicts that it records, or a warning if it has none."""
     history, saved = History(trace), saved_result(trace)
     history.application = saved_application(trace)
-    worst = [] if saved.is_truncated else map(str, describe_impact(history))  # an outage may outlast the trace
-    summary = [saved.state, *worst, *(saved.facts or [format_run_time(history.end)])]
-    summary += [f"digest {saved.digest[:12]}"] if saved.digest else []
-    summary.append(f"replayed from {name}")
+    if saved.answer is None:
+        with unwrapped():  # an outage may outlast a truncated trace
+            harm = [*([] if saved.is_truncated else service_lines(history, is_brief=True)), *request_lines(history)]
+        answer = answer_from_verdicts(saved.verdicts, history)._replace(harm=tuple(line.text for line in harm))
+        impact = "" if saved.is_truncated else " · ".join(map(str, describe_impact(history)))
+        saved = replace(saved, answer=answer._replace(last_line=impact))
+    saved = replace(saved, facts=(*(saved.facts or [format_run_time(history.end)]), f"replayed from {name}"))
+    data = run_data(history, saved.verdicts) | {"picture": _picture_settings(history, None, None)}
+    return render_report(data, history, saved, name)
+
+
+def render_report(data: Json, history: History, saved: SavedResult, name: str) -> Page:
+    """Return the page of a result. `name` is its heading if it has no question."""
+    answer = saved.answer or answer_from_verdicts(saved.verdicts, history)
     question = capitalize_first(saved.question) or name
-    commands = {"Again": saved.again} if saved.again else {}
-    data = run_data(history, saved.verdicts) | {"picture": _picture_settings(history, saved.state, None, None)}
-    return render_report(
-        data=data,
-        history=history,
-        question=question,
-        summary=summary,
-        verdicts=saved.verdicts,
-        remarks=saved.remarks,
-        notes=saved.qualifiers,
-        findings=saved.findings,
-        data_loss=saved.data_loss or describe_worst_data_loss(history, ()),
-        commands=commands,
-        warnings=saved.warnings,
-        rows=saved.rows,
-    )
-
-
-def render_report(
-    data: Json,
-    history: History,
-    question: str,
-    summary: Sequence[str],
-    verdicts: Sequence[Verdict],
-    remarks: Sequence[str],
-    commands: Mapping[str, str],
-    warnings: Sequence[str] = (),
-    notes: Sequence[str] = (),
-    findings: Sequence[Finding] = (),
-    data_loss: str = "",
-    tested: Mapping[str, Sequence[Statement]] | None = None,
-    rows: Sequence[VerdictRow] = (),
-) -> Page:
     names = sorted((node["name"] for node in data["nodes"][:MAX_COLUMNS]), key=natural_key)
-    headings = ["seconds", *short_names(names), "event"]
-    badges = _badges(summary[0], verdicts, notes)
-    verdict_items = "".join(map(_verdict_html, _merge_passed(data["verdicts"])))
+    facts = [saved.state, *saved.facts, *([f"digest {saved.digest[:12]}"] if saved.digest else [])]
     result = [
-        f'<h2>Result</h2><p class="facts">{escape(" · ".join(summary))}</p>',
-        *(f'<p class="remark">{with_code(text)}</p>' for text in remarks),
-        rows_html(history, rows),
-        f'<ul class="verdicts" aria-label="Verdicts">{verdict_items}</ul>',
-        *(f"<p>{label}: <code>{escape(command)}</code></p>" for label, command in commands.items()),
+        f'<h2>Result</h2><p class="facts">{escape(" · ".join(facts))}</p>',
+        lines_html([*(() if is_long(history) else answer.assumed), *answer.harm, *saved.remarks]),
+        verdicts_html(saved, answer, history),
+        rows_html(history, saved.rows),
+        f"<p>again: <code>{escape(saved.again)}</code></p>" if saved.again else "",
     ]
     return _fill_template(
         bundle_script(),
         title=escape(f"{question} · swarmsim"),
         kind="raft" if data["raft"] else "",
         question=escape(question),
-        outcome="".join(f'<a class="badge {escape(kind)}" href="#details">{escape(text)}</a>' for kind, text in badges),
-        warnings="".join(f'<p class="bad remark">Warning: {with_code(text)}.</p>' for text in warnings),
-        failures=_failures_html(verdicts, data["verdicts"], history, tested or {}),
-        answer=answer_html(history) if is_long(history) else sentence_html(history, verdicts, findings, data_loss),
-        uptime=uptime_html(history) if is_long(history) else "",
+        outcome="".join(f'<a class="badge {kind}" href="#details">{escape(text)}</a>' for kind, text in _badges(saved)),
+        warnings="".join(f'<p class="bad remark">Warning: {with_code(text)}.</p>' for text in saved.warnings),
+        answer=first_screen_html(saved, answer, history),
+        uptime=uptime_html(history, answer.assumed) if is_long(history) else "",
         to_uptime='<a class="to-uptime outcome" href="#top">Uptime ↑</a>' if is_long(history) else "",
         result="\n".join(result),
-        heads="".join(f"<th>{escape(heading)}</th>" for heading in headings),
+        heads="".join(f"<th>{escape(heading)}</th>" for heading in ["seconds", *short_names(names), "event"]),
         story="".join(_timeline_row(history, names, *line) for line in data["story"]),
-        requests=_table(request_table(history)),
         legend=escape(_legend(data["raft"])),
-        data=embed_json(data),
+        data=embed_json(data | {"picture": data["picture"] | {"failure": opening_link(saved, answer, history)}}),
     )
 
 
-def _badges(state: str, verdicts: Sequence[Verdict], notes: Sequence[str]) -> list[tuple[str, str]]:
-    """Return the badges next to the question, as (the state that sets the color, text).
-
-    A scenario that expects a violation passes when a check is violated. Its badge says what happened to that check, and
-    the run's own state is added only if something else did not pass. A PASS with `notes` is not green.
-    """
-    expected = [verdict for verdict in verdicts if verdict.violates and verdict.state != "UNKNOWN"]
-    badges = []
-    for verdict in expected:
-        if verdict.state == "PASS":
-            badges.append(("FAIL", f"VIOLATED: {verdict.violates}, as expected"))
-        else:
-            badges.append(("PASS", f"SAFE: {verdict.violates} is not violated"))
-    other_states = {str(verdict.state) for verdict in verdicts if verdict not in expected} - {"PASS"}
-    if other_states or not expected:
-        badges.append(("QUALIFIED" if notes and state == "PASS" else state, state))
-    return badges + ([("QUALIFIED", "; ".join(notes))] if notes else [])
-
-
-def _table(rows: Sequence[Sequence[str]]) -> str:
-    """Return an HTML table whose first row has the headings, or "" if there are no rows."""
-    if not rows:
-        return ""
-    headings = "".join(f"<th>{escape(text)}</th>" for text in rows[0])
-    body = "".join("<tr>" + "".join(f"<td>{escape(text)}</td>" for text in row) + "</tr>" for row in rows[1:])
-    return f'<table class="requests"><thead><tr>{headings}</tr></thead><tbody>{body}</tbody></table>'
+def _badges(saved: SavedResult) -> list[tuple[str, str]]:
+    """Return the badges next to the question, as (the state that sets the color, text). They are the figure's."""
+    expected = [("FAIL", f"VIOLATED: {v.violates}, as expected") for v in saved.verdicts if v.violates and v.passed]
+    notes = [("QUALIFIED", "; ".join(saved.qualifiers))] if saved.qualifiers else []
+    is_qualified = saved.state == "PASS" and (expected or notes)
+    return [("QUALIFIED" if is_qualified else saved.state, saved.state), *expected, *notes]
 
 
 def _legend(raft: bool) -> str:
@@ -266,49 +194,6 @@ def _legend(raft: bool) -> str:
     if raft:
         return f"{roles}; T2 in term 2; × off"
     return f"{roles}; ▪2 two running containers; × off; D marked DOWN; ? UNKNOWN"
-
-
-def _merge_passed(verdicts: Sequence[Json]) -> list[Json]:
-    """Combine the standard checks that passed into one line."""
-    passed = [v for v in verdicts if v["quiet"]]
-    names = ", ".join(v["name"] for v in passed)
-    combined = {"state": "PASS", "name": names, "seen": NOTHING_SEEN, "more": [], "link": ""}
-    return [v for v in verdicts if v not in passed] + ([combined] if passed else [])
-
-
-def _failures_html(
-    verdicts: Sequence[Verdict], encoded: Sequence[Json], history: History, tested: Mapping[str, Sequence[Statement]]
-) -> str:
-    """Return the verdicts for the first screen: those that did not pass, and those that have a caveat."""
-    links = {id(verdict): data["link"] for verdict, data in zip(verdicts, encoded, strict=True)}
-    shown = explain_all(verdicts, history)
-    shown += [(v, Explanation(v.name, (v.seen,))) for v in verdicts if v.caveat]
-    lines = []
-    for verdict, explanation in shown[:MAX_FAILURES]:
-        title = _linked(explanation.headline, links[id(verdict)])
-        sentences = [with_units(" ".join(explanation.sentences)), *map(_statement_html, tested.get(verdict.name, ()))]
-        lines.append(f'<b class="bad">{verdict.state}</b> <b>{title}</b>. {"<br>".join(sentences)}')
-    if len(shown) > MAX_FAILURES:
-        lines.append(_linked(f"and {len(shown) - MAX_FAILURES} more that did not pass", "#details"))
-    return "".join(f'<p class="failure outcome scripts">{line}</p>' for line in lines)
-
-
-def _statement_html(statement: Statement) -> str:
-    quoted = filter(None, [*(entry.text.removeprefix("- ") for entry in statement.entries), statement.command])
-    return " ".join([with_code(statement.text), *(f"<code>{escape(text)}</code>" for text in quoted)])
-
-
-def _verdict_html(verdict: Json) -> str:
-    text = _linked(f"{verdict['name']}: {verdict['seen']}", verdict["link"])
-    details = "".join(f'<div class="more">{_linked(*detail)}</div>' for detail in verdict["more"])
-    has_link = verdict["link"] or any(link for _, link in verdict["more"])
-    is_expected = verdict["state"] == "PASS" and has_link and verdict["of_violation"]
-    label = "EXPECTED" if is_expected else verdict["state"]
-    return f'<li class="{verdict["state"]}"><b>{label}</b>{text}{details}</li>'
-
-
-def _linked(text: str, link: str) -> str:
-    return f'<a href="{link}">{with_code(text)}</a>' if link else with_code(text)
 
 
 def _timeline_row(history: History, names: Sequence[str], at: int, seq: int, who: str, texts: Sequence[str]) -> str:

@@ -6,30 +6,36 @@ style. Each time down is a mark that links to its start.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from html import escape
 
-from swarmsim.api.grouping import group_pairs
+from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.values import UNITS, Micros
 from swarmsim.text import format_day, format_rough
-from ..checks.uptime_summary import assumptions, describe_cause, describe_lowest, describe_uptime, name_of, notes
+from ..checks.uptime_summary import (
+    assumptions,
+    describe_cause,
+    describe_outage,
+    describe_uptime,
+    name_of,
+    notes,
+    worst_outages,
+)
 from ..history import History
 from ..history.down_causes import causes_in, main_cause
 from ..history.long_runs import entry_points_by_downtime, mark_height, measured_uptime, services_by_downtime
 from ..history.step_function import Period
 from ..history.uptime import LEADER, Subject
-from .markup import with_units
+from ..report.uptimes import worst_outage_texts
+from .markup import lines_html, with_units
 
 #: The maximum number of marks in a strip.
 MAX_MARKS = 150
 LEGEND = "Each mark is a time down, and its height shows its length. Click a mark to see the cluster at that time."
 
 
-def answer_html(history: History) -> str:
-    return f'<p id="answer" class="outcome">{escape(describe_lowest(history))}</p>'
-
-
-def uptime_html(history: History) -> str:
+def uptime_html(history: History, assumed: Sequence[str] = ()) -> str:
     """Return the strips and the notes. The note on lost data precedes the strips, which may fill the screen."""
     sentences = [with_units(text) for text in notes(history)]
     has_lost_data = any(history.application.starts_without_data.values())
@@ -37,8 +43,9 @@ def uptime_html(history: History) -> str:
     if entry_points := entry_points_by_downtime(history):
         body += _group(history, "Entry points", entry_points)
     body += "".join(f"<p>{text}</p>" for text in sentences)
-    items = "".join(f"<li>{with_units(text)}</li>" for text in assumptions(history))
-    body += f"<p>Assumptions:</p><ul>{items}</ul>"
+    worst = group_by(worst_outages(history), lambda outage: describe_outage(history, outage))
+    texts = [*worst_outage_texts(worst), "Assumptions:", *(f"  {text}" for text in assumptions(history))]
+    body += lines_html([*(re.sub("^  ", "• ", text) for text in texts), *assumed])
     body += _group(history, "Services and leader", [*services_by_downtime(history), LEADER])
     return f'<section id="uptime" class="card outcome" aria-label="Uptime">{body}</section>'
 

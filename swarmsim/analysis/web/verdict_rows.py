@@ -41,10 +41,7 @@ def _row(row: VerdictRow, story: Story) -> str:
         title = f"<title>{escape(gap.label)}</title>"
         shapes.append(f"<g>{title}{box('failed' if gap.is_failure else 'gap', gap.since, gap.until)}</g>")
     for gap in [gap for gap in row.gaps if gap.is_failure][:1]:
-        is_late = story.share(gap.since) > 0.6
-        shapes.append(
-            text("left" if is_late else "right", gap.until if is_late else gap.since, f"\u2003{gap.label}\u2003")
-        )
+        shapes.append(text("left" if story.share(gap.since) > 0.6 else "right", gap.since, f"\u2003{gap.label}\u2003"))
     shapes += [text("limit", at, "▼") for at in row.deadlines if at <= story.end]
     shapes += [] if row.ended_at is None else [text("ending", row.ended_at, "✕" if row.state == "FAIL" else "?")]
     shapes += [box("break", story.cut, story.cut)] if story.cut < story.end else []

@@ -9,11 +9,12 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.history.constraints import explain_for_service
-from swarmsim.analysis.report.page import quiet_lines, remarks, story
+from swarmsim.analysis.report.page import quiet_lines, story
 from swarmsim.analysis.report.why import explain
 from swarmsim.cli.app import main
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
+from tests.analysis.web.test_page import Elements
 
 SSD = "node.labels.disk==ssd"
 JOINS_AGAIN = [{"leave": "w1"}, {"join": "w1"}]
@@ -106,9 +107,9 @@ def test_the_timeline_names_a_constraint_that_is_met_again_later() -> None:
 def test_run_and_why_name_the_constraint() -> None:
     result = run(["node.id==m1"], NEW_SWARM)
     texts = [explain(result.history, [], "", subject) for subject in ("db", "db.1")]
-    texts += [" ".join(remarks(result)), " ".join(line.text for line in quiet_lines(result))]
+    texts += [Elements(result.html()).text, " ".join(line.text for line in quiet_lines(result))]
 
-    assert all(reason(result) in " ".join(text.split()) for text in texts)
+    assert all(reason(result).replace("`", "") in " ".join(text.replace("`", "").split()) for text in texts)
     assert "`node.id==m1`" in reason(result)
 
 

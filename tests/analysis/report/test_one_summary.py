@@ -11,6 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import swarmsim
+from swarmsim.analysis.report.failures import failures_to_print
 from swarmsim.analysis.report.json_causes import report_to_json
 from tests.support import nightly
 
@@ -65,7 +66,9 @@ def test_the_figure_and_the_page_have_the_numbers_of_the_json(timeline: list[Any
     rows = "".join(text.get_text() for part in (figure, *figure.axes) for text in part.texts)
     for failure in data["failures"]:
         assert failure["state"] != "FAIL" or without_spaces(failure["headline"]) in without_spaces(rows)
-        for text in (failure["headline"], *failure["sentences"]):
+    for printed in failures_to_print(result, has_times=True):
+        assert printed.explanation.headline in [failure["headline"] for failure in data["failures"]]
+        for text in (printed.explanation.headline, *printed.explanation.sentences):
             assert without_spaces(text) in without_spaces(page)
     for headline in (f["headline"] for f in data["failures"] if f["state"] == "FAIL" and "restored" in f["name"]):
         length = seconds(re.findall(r"[\d.]+ s", headline)[-1])

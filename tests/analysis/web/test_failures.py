@@ -14,7 +14,7 @@ from playwright.sync_api import Browser, expect
 
 import swarmsim
 from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict
-from swarmsim.analysis.report.saved import trace_lines
+from swarmsim.analysis.report.saved import SavedResult, trace_lines
 from swarmsim.analysis.web import page_of_trace
 from swarmsim.analysis.web.data import run_data
 from swarmsim.analysis.web.html import render_report
@@ -46,9 +46,9 @@ def started() -> Iterator[Browser]:
 
 def report(result: Any, *verdicts: Verdict) -> str:
     """Return the page of the run, with these verdicts instead of its own."""
-    picture = {"recording": None, "pace": {"speed": 1}, "view": "cluster", "failed": True}
+    picture = {"recording": None, "pace": {"speed": 1}, "view": "cluster"}
     data = run_data(result.history, verdicts) | {"picture": picture}
-    return render_report(data, result.history, "Is web restored?", ["FAIL"], verdicts, [], {})
+    return render_report(data, result.history, SavedResult("FAIL", verdicts), "Is web restored?")
 
 
 def header(page: str) -> Elements:
@@ -71,7 +71,7 @@ def test_header_lists_failed_verdicts_before_unknown_ones_and_counts_the_rest(re
     text = header(report(result, *unknown, MISSED)).text
 
     assert text.index("FAIL web restored: too late.") < text.index("UNKNOWN check 0 could not be decided: undecided.")
-    assert "UNKNOWN check 1 could not be decided: undecided. and 2 more that did not pass" in text
+    assert "UNKNOWN check 1 could not be decided: undecided. and 2 more" in " ".join(text.split())
 
 
 @pytest.mark.parametrize("at", [None, 1])
@@ -93,6 +93,7 @@ def test_replayed_trace_has_the_same_header_as_the_run(result: Any) -> None:
 def test_trace_without_deadlines_still_shows_the_reason(result: Any) -> None:
     *lines, last = trace_lines(result)
     record = json.loads(last)
+    del record["result"]["answer"]
     for verdict in record["result"]["verdicts"]:
         del verdict["deadline"], verdict["explanation"]
     [failed] = [v for v in result.verdicts if v.state is FAIL]

@@ -31,7 +31,7 @@ def browser():
 def test_the_answer_is_on_the_first_screen_and_a_mark_brings_the_cluster_into_view(browser, tmp_path, viewport):
     with report(browser, site().html(), tmp_path, viewport=viewport) as page:
         expect(page.locator(".strip b")).to_have_text(["port 80", "db", LONG_NAME, "(leader)"])
-        for selector in ("#answer:has-text('% uptime (port 80)')", "#uptime .bad:has-text('Data at risk')", ".strip"):
+        for selector in ("#sentence:has-text('% uptime (port 80)')", "#uptime .bad:has-text('Data at risk')", ".strip"):
             expect(page.locator(selector).first).to_be_in_viewport(ratio=1)
         assert page.evaluate("document.documentElement.scrollWidth") == viewport["width"]
         marks = page.locator(".strip").first.locator("a")
@@ -52,7 +52,7 @@ def test_a_crowded_strip_keeps_its_longest_outage_and_counts_the_others(monkeypa
 def test_the_name_of_an_entry_point_stays_text():
     history, application = History(site().history.trace), site().history.application
     history.application = application._replace(entry_points=(application.entry_points[0]._replace(name="<i>"),))
-    html = uptime.answer_html(history) + uptime.uptime_html(history)
+    html = uptime.uptime_html(history)
     assert "&lt;i&gt;" in html
     assert "<i>" not in html
 

@@ -74,7 +74,7 @@ def test_page_without_scripts_has_the_verdicts_and_the_timeline() -> None:
     text = Elements(result.html()).text
 
     assert "Are the replicas restored after a worker dies?" in text
-    assert "web restored within 25s: after 19.4 s" in text
+    assert "web was back at 12 replicas after 19.4 s (limit 25 s)" in text
     assert result.again in text
     assert "dispatcher: marks w1 DOWN" in text
     assert "last heartbeat 16.4 s ago" in text
@@ -99,7 +99,7 @@ def test_lost_requests_appear_in_the_table_and_in_the_lanes() -> None:
     assert [tuple(span) for span in client_data["lost"]] == client.lost
     assert client.lost
     row = ["10/s to web:8080", "200", str(client.counts[SERVED]), str(client.counts[REFUSED])]
-    assert "".join(row) in Elements(page).text
+    assert " ".join(row) in " ".join(Elements(page).text.split())
 
 
 def test_user_supplied_text_is_escaped() -> None:
@@ -214,14 +214,14 @@ def test_a_pass_with_a_known_limitation_is_not_green(name: str, kinds: set[str],
         assert set(re.findall(r'class="badge (\w+)"', Path(page).read_text(encoding="utf-8"))) == kinds
 
 
-def test_broken_raft_is_headed_as_violated_and_correct_raft_as_safe() -> None:
+def test_broken_raft_is_headed_as_violated_and_correct_raft_fails_the_expectation() -> None:
     scenario = swarmsim.load("commit-own-term")
     broken = swarmsim.run(scenario).html()
     scenario.switch([], ["commit-own-term"])
 
     badges = [re.findall(r'class="badge (\w+)"[^>]*>(\w+)', page) for page in (broken, swarmsim.run(scenario).html())]
 
-    assert badges == [[("FAIL", "VIOLATED")], [("PASS", "SAFE")]]
+    assert badges == [[("QUALIFIED", "PASS"), ("FAIL", "VIOLATED")], [("FAIL", "FAIL")]]
 
 
 def test_terms_and_containers_have_different_symbols_in_the_timeline() -> None:

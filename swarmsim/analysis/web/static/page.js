@@ -81,7 +81,7 @@ export class Page extends EventTarget {
   /**
    * Show the run. Start at the time in the URL, or else at the first failure, or else at the first fault or command.
    */
-  open({ recording, pace, view, heartbeats, failed, mistake = "", causes = [], highlight = NO_FOCUS.highlight }) {
+  open({ recording, pace, view, heartbeats, failure, mistake = "", causes = [], highlight = NO_FOCUS.highlight }) {
     const { model } = this;
     this.mistake = mistake;
     this.mistakeCauses = causes;
@@ -90,9 +90,8 @@ export class Page extends EventTarget {
     this.sendsHeartbeats = heartbeats;
     this.setSpeed(Math.max(pace.speed, model.raft ? 0 : model.end / 60e6));
     this.setView(view);
-    const failure = failed && model.verdicts.find((verdict) => verdict.link);
     if (this.follow(window.location.hash)) return this.revealCluster();
-    if (failure && !this.hidesFuture && this.follow(failure.link)) return;
+    if (failure && !this.hidesFuture && this.follow(failure)) return;
     const first = model.acts.find((act) => !act.step) ?? model.acts.find((act) => act.at > 0);
     this.go(first?.at ?? 0, 0, false);
   }
