@@ -18,7 +18,7 @@ from swarmsim.analysis.report.lost_data import find_missing_data
 from swarmsim.analysis.report.page import report_lines
 from swarmsim.analysis.report.timeline.lines import NoteGroup
 from swarmsim.analysis.report.timeline.notes import AvailabilityChanged, MissedDeadline, NotFired
-from swarmsim.analysis.report.timeline.table import _most_affected, timeline_lines
+from swarmsim.analysis.report.timeline.table import _column_services, timeline_lines
 from swarmsim.analysis.report.timeline.wording import group_actor, timeline_rows
 from swarmsim.api.grouping import group_pairs
 from swarmsim.text import format_timestamp
@@ -61,7 +61,7 @@ def check_causes_come_first(result: swarmsim.Result, table: list[NoteGroup[Any]]
 def check_lasting_changes_have_rows(result: swarmsim.Result, table: list[NoteGroup[Any]]) -> None:
     """A count that lasts a second has an event of some row in that second, unless the desired count changed with it."""
     history, times = result.history, sorted(note.at for row in table for note in row.all_notes)
-    for name in _most_affected(history):
+    for name in _column_services(result):
         available, desired = history.replicas.of(name).counts[View.AVAILABLE], history.services.by_name[name].desired
         for since, until, _ in available.spans(history.entries.steady_at or history.end, history.end):
             if until - since >= SECOND and not any(0 <= since - at < SECOND for at in desired.times):
@@ -74,7 +74,7 @@ def check_rows(result: swarmsim.Result) -> None:
         table = timeline_rows(history, result.verdicts, missing_data, with_details)
         check_causes_come_first(result, table)
         check_lasting_changes_have_rows(result, table)
-    services = _most_affected(history)
+    services = _column_services(result)
     for room in (None, 10**6):
         is_exact = room is None or history.is_raft_only
         expected = []

@@ -25,6 +25,7 @@ from ..lost_data import MissingData
 from ..sentences import SENTENCES, predicate
 from . import notes as kinds
 from . import text_applications
+from .gossip_notes import GossipNote
 from .notes import ANY_ROOT, Note
 from .raft_notes import leader_backoff, raft_notes
 from .task_notes import (
@@ -80,7 +81,7 @@ def counted_notes(history: History, verdicts: Sequence[Verdict], others: Sequenc
     """Return a note for each event that an expectation counts, unless one of the `others` is about it."""
     counted = {seq for verdict in verdicts for seq in verdict.counted}
     if counted:
-        counted -= {note.seq for note in others if note.is_about_its_event(history.trace)}
+        counted -= {seq for note in others for seq in _told_by(note, history)}
     notes: list[Note[Any]] = []
     for recorded in (history.trace[seq] for seq in sorted(counted)):
         event, action = recorded.event, history.actions.get(recorded.seq)
@@ -90,6 +91,18 @@ def counted_notes(history: History, verdicts: Sequence[Verdict], others: Sequenc
         key = f"{predicate(kind, action)} {node} {getattr(event, 'peer', '')}"
         notes.append(Note(recorded.at, recorded.seq, kinds.CountedEvent(), key=key))
     return notes
+
+
+def _told_by(note: Note[Any], history: History) -> list[int]:
+    """Return the `seq` of each event that a note tells. A decision about a task also tells the write that stores it."""
+    fact = note.fact
+    if isinstance(fact, GossipNote):
+        return [step.recorded.seq for step in fact.steps]
+    told = [note.seq] if note.is_about_its_event(history.trace) else []
+    if isinstance(fact, ev.RestartScheduled | ev.TaskPlaced | ev.TaskNotPlaced):
+        task = history.tasks.by_id.get(getattr(fact, "replacement", fact.task))
+        told += [write.seq for write in task.events if write.at == note.at] if task else []
+    return told
 
 
 class NoteCollector:
@@ -163,7 +176,7 @@ class NoteCollector:
             del self.handlers[ev.SteadyReached]
             self.handlers[ev.MembershipChanged] = self._on_membership
             for committed in history.logs.committed:
-                self.add_note(committed.recorded, committed, f"{committed.node} {committed.term}")
+                self.add_note(committed.recorded, committed, f"{committed.node} {committed.recorded.event.terms[-1]}")
 
     def add_note(self, recorded: Recorded, fact: object, key: str = "", any_root: bool = False) -> None:
         """Record a note. With `any_root`, it can share a line with notes that have other causes."""

@@ -7,16 +7,23 @@ raft`), and backoffs of 5 s or more.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from bisect import bisect_right
+from collections.abc import Iterator, Sequence
+from functools import partial
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.elections import failed_pre_votes
 from swarmsim.analysis.history.members import CONFIGURATION_EVENTS, LatestMembership
+from swarmsim.analysis.history.nodes import RaftRole
 from swarmsim.analysis.history.replication import Replication, Write
+from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
+from ..columns import GAP, OFF, format_cell
+from .lines import NoteGroup
 from .notes import ANY_ROOT, Note
 
 #: A backoff between the leader and another manager gets a row if it lasts at least this long.
@@ -44,6 +51,12 @@ class LeaderBackoff(NamedTuple):
 
     event: ev.ConnectionDelayed
     leader: str
+
+
+class NewRoles(NamedTuple):
+    """The roles and terms that servers have taken since the row before."""
+
+    nodes: dict[tuple[RaftRole, int], list[str]]  # by role and term
 
 
 def raft_notes(history: History) -> Iterator[Note[Any]]:
@@ -75,6 +88,20 @@ def _group_changes(history: History) -> Iterator[Note[Any]]:
         removed, added = ([], []) if type(event) is ev.BecameLeader else membership.apply(event)
         if type(event) is ev.MembershipChanged and (removed or added) and not is_forcing:
             yield _note(recorded, GroupChanged(event, removed, added), str(recorded.seq))
+
+
+def role_rows(rows: Sequence[NoteGroup[Any]], history: History) -> Iterator[NoteGroup[NewRoles]]:
+    """Yield a row for the changes of the servers' columns that would otherwise appear on a later, unrelated row."""
+    events = history.trace.of(ev.BecameFollower, ev.BecameCandidate, ev.RaftRestarted)
+    cell, nodes = partial(format_cell, history), history.nodes.by_name
+    changes = (r for r in events if cell(r.event.node, r.at) != cell(r.event.node, r.at - 1))
+    by_row = group_by(changes, lambda recorded: bisect_right(rows, recorded.at, key=lambda row: row.at))
+    for position, (before, after) in enumerate(pairwise(rows), 1):
+        won = after.first.term if after.kind is ev.BecameLeader else None  # that row has the election's changes
+        for last in [r for r in by_row.get(position, ()) if r.event.term != won][-1:]:
+            new = (node for name, node in nodes.items() if cell(name, last.at) not in (cell(name, before.at), OFF, GAP))
+            if roles := group_pairs(((node.role.at(last.at), node.term.at(last.at)), node.name) for node in new):
+                yield NoteGroup([_note(last, NewRoles(roles), "")])
 
 
 def leader_backoff(recorded: Recorded, history: History) -> LeaderBackoff | None:

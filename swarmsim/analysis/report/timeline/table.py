@@ -8,7 +8,7 @@ from itertools import groupby
 from typing import Any
 
 from swarmsim.analysis.checks.result import RunResult
-from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history import View
 from swarmsim.analysis.history.endings import has_finished
 from swarmsim.api.values import UNITS, Micros
 from swarmsim.terminal import Line
@@ -56,7 +56,7 @@ class _Table:
     def __init__(self, result: RunResult, groups: Sequence[NoteGroup[Any]], with_details: bool) -> None:
         self.history, self.with_details = result.history, with_details
         self.has_nodes = with_details or self.history.is_raft_only
-        self.services = _most_affected(self.history)
+        self.services = _column_services(result)
         headings = ["time", *(_service_heading(name, result.scenario.stack.name) for name in self.services)]
         self.numbers = {group: self._numbers(group.at) for group in groups}
         self.widths = [max(map(len, column)) for column in zip(headings, *self.numbers.values(), strict=True)]
@@ -100,17 +100,18 @@ class _Table:
         return lines
 
 
-def _most_affected(history: History) -> list[str]:
-    """Return the services that get a column: those with the worst outages, and then those that changed last."""
+def _column_services(result: RunResult) -> list[str]:
+    """Return the services that get a column: those in expectations, with the worst outages, or that changed last."""
+    history, expected = result.history, [e.target for e in result.scenario.expect if e.subject == "service"]
 
-    def harm(name: str) -> tuple[float, Micros]:
+    def harm(name: str) -> tuple[bool, float, Micros]:
         lost = sum(outage.length * (1 - outage.lowest / outage.desired) for outage in history.downtime[name].outages)
         service = history.services.by_name[name]
-        return lost, max(service.desired.times[-1], service.running.times[-1])
+        return name in expected, lost, max(service.desired.times[-1], service.running.times[-1])
 
     names = [name for name, service in history.services.by_name.items() if not service.is_job]
     chosen = sorted(names, key=harm, reverse=True)[:MAX_SERVICES]
-    return [name for name in names if name in chosen]
+    return sorted((name for name in names if name in chosen), key=lambda name: name not in expected)
 
 
 def _service_heading(name: str, stack: str) -> str:

@@ -132,8 +132,14 @@ def format_elected(group: NoteGroup[ev.BecameLeader], history: History) -> list[
     if len(group.notes) > 1:
         return format_plain(group, history, term="")
     votes = (r.event for r in history.trace.of(ev.VoteGranted) if r.at <= group.at)
-    voters = [vote.node for vote in votes if vote.term == event.term and vote.candidate == event.node]
-    support = f"with the {for_count(len(set(voters)), 'vote', 'votes')} of {join_and(sorted(voters), 5)}"
+    voters = {vote.node for vote in votes if vote.term == event.term and vote.candidate == event.node}
+    # The trace does not say when a vote arrives. So only the leader's own, the deciding one and needed ones are known.
+    is_quorum, cause = history.derived(Silences).membership.at(group.at).is_quorum, history.trace[group.seq].cause
+    last = history.trace[cause].event.node if cause and type(history.trace[cause].event) is ev.VoteGranted else ""
+    known = sorted(name for name in voters if name in (event.node, last) or not is_quorum(voters - {name}))
+    support = f"with the {for_count(len(known), 'vote', 'votes')} of {join_and(known, 5)}"
+    if len(known) < len(voters) and not is_quorum(known):
+        support = f"when the vote of {last} completes a majority" if last else "with a majority of the votes"
     return [
         f"{sentence(group, history)} {support if voters else 'without any votes'}",
         *_leadership_lines(group, history),
@@ -234,9 +240,13 @@ def _format_entries(indexes: Sequence[int], term: int, history: History) -> str:
 
 
 def format_committed(group: NoteGroup[CommittedEntry], history: History) -> list[str]:
-    event, last = group.first, group.notes[-1].fact.index
-    indexes = f"index {event.index}" if event.index == last else f"index {event.index} to {last}"
-    return [f"{event.node} commits {indexes} of term {event.term}"]
+    """Report the entries of a commit's last term. Those of earlier terms are only committed with them."""
+    applied = group.facts[-1].recorded.event
+    term = applied.terms[-1]
+    own = [fact.index for fact in group.facts if fact.term == term] or [applied.first + len(applied.terms) - 1]
+    text = f"{applied.node} commits index {own[0]}{f' to {own[-1]}' if len(own) > 1 else ''} of term {term}"
+    earlier = [fact.index for fact in group.facts if fact.term != term]
+    return [f"{text}, and with that the older {number_range(earlier)}" if earlier else text]
 
 
 def format_members(group: NoteGroup[ev.MembershipChanged], history: History) -> list[str]:

@@ -17,7 +17,7 @@ from swarmsim.trace.partitions import CONTROL
 from swarmsim.trace.recorder import Recorded
 from ..phrases import for_count
 from .lines import NoteGroup
-from .raft_notes import CommittedLate, GroupChanged, LeaderBackoff, WriteStalled
+from .raft_notes import CommittedLate, GroupChanged, LeaderBackoff, NewRoles, WriteStalled
 
 #: Each reason for one voter, and for several.
 _NO_VOTE_TEXTS = {
@@ -130,6 +130,14 @@ def format_leader_backoff(group: NoteGroup[LeaderBackoff], history: History) -> 
     return [f"{text} for {for_count(len(facts), 'another', 'up to')} {wait}: connection backoff"]
 
 
+def format_new_roles(group: NoteGroup[NewRoles], history: History) -> list[str]:
+    texts = [
+        f"{_names(names)} {for_count(len(names), f'is now a {role}', f'are now {role}s')} in term {term}"
+        for (role, term), names in group.first.nodes.items()
+    ]
+    return ["; ".join(texts)]
+
+
 def format_vain_pre_vote(group: NoteGroup[ev.BecamePreCandidate], history: History) -> list[str]:
     nodes = {fact.node for fact in group.facts}
     text = for_count(
@@ -190,5 +198,6 @@ FORMATTERS: dict[type, Callable[[NoteGroup[Any], History], list[str]]] = {
     CommittedLate: format_late_commit,
     CatchUp: format_catch_up,
     GroupChanged: format_group_changed,
+    NewRoles: format_new_roles,
     LeaderBackoff: format_leader_backoff,
 }

@@ -15,7 +15,8 @@ from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.expired_waits import ExpiredWait
 from swarmsim.analysis.history.local_data import LeftBehind
 from swarmsim.analysis.history.logs import CommittedEntry, LogOverwrite
-from swarmsim.text import format_seconds, join_commas
+from swarmsim.api.values import UNITS
+from swarmsim.text import format_seconds, format_timestamp, join_commas
 from swarmsim.trace import events as ev
 from ..lost_data import MissingData
 from ..sentences import actor
@@ -23,6 +24,7 @@ from . import notes, text_applications, text_cluster, text_raft, text_run, text_
 from .collect import collect_notes, counted_notes, verdict_notes
 from .gossip_notes import GossipNote, format_declared_dead, format_gossip, gossip_notes
 from .lines import DEFAULT_WINDOW, Detail, NoteGroup, format_plain, group_notes, times_suffix
+from .raft_notes import NewRoles, role_rows
 from .task_notes import availability_notes
 
 #: The kinds of rows that only `--all` and the viewer show.
@@ -33,7 +35,7 @@ _OTHER_ACTORS: dict[type, str] = {
     Broken: "VIOLATION",
     GossipNote: "gossip",
     notes.AvailabilityChanged: "service",
-    **dict.fromkeys((notes.CommandCommitted, CommittedEntry, LogOverwrite, ev.BecamePreCandidate), "Raft"),
+    **dict.fromkeys((notes.CommandCommitted, CommittedEntry, LogOverwrite, NewRoles, ev.BecamePreCandidate), "Raft"),
 }
 
 
@@ -47,6 +49,8 @@ def timeline_rows(
         changes = [*changes, *gossip_notes(history)]
     kept = [*(all_notes if with_details else shown), *changes]
     groups = group_notes([*kept, *counted_notes(history, verdicts, kept)], history.trace)
+    if history.is_raft_only:
+        groups = sorted([*groups, *role_rows(groups, history)], key=lambda group: group.at)
     return [group for group in groups if with_details or not _is_plain_setup(group, history)]
 
 
@@ -106,6 +110,8 @@ def _span_suffix(group: NoteGroup[Any], history: History) -> str:
                 count = f"{available.at(group.until)}/{service.desired.at(group.until)}"
                 counts.append(f"{name} {count}" if len(history.services.by_name) > 1 else count)
     remarks = [f"the last at {format_seconds(group.until)}"] if group.until - group.at > DEFAULT_WINDOW else []
+    if history.is_raft_only and group.until - group.at >= UNITS["ms"]:  # its rows have milliseconds
+        remarks = [f"the last at {format_timestamp(group.until, ' s')}"]
     remarks += [f"then {join_commas(counts, 2)}"] if counts else []
     return f" ({', '.join(remarks)})" if remarks else ""
 
