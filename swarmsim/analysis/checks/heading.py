@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from swarmsim.text import capitalize_first
+from swarmsim.text import capitalize_first, join_and
 from .conclusion import conclude
 from .reservations import qualifiers
 from .result import RunResult
@@ -42,7 +42,7 @@ def make_heading(result: RunResult) -> Heading:
     name, question = result.scenario.name, capitalize_first(result.scenario.question)
     facts = (name, f"seed {result.seed}", result.state, f"digest {result.digest[:12]}")
     expected = dict.fromkeys(verdict.violates for verdict in result.verdicts if verdict.violates and verdict.passed)
-    notes = (*(f"VIOLATED: {check}, as expected" for check in expected), *qualifiers(result))
+    notes = (*([f"VIOLATED: {join_and(list(expected))}, as expected"] if expected else []), *qualifiers(result))
     answer = conclude(result).text(MAX_ANSWER)
     rows = tuple(row._replace(result="") if row.result in answer else row for row in verdict_rows(result))
     return Heading(

@@ -20,7 +20,7 @@ from .expectations.counters import EventCount
 from .expectations.properties import judge_of
 from .result import RunResult
 from .timeline import TimelineCheck
-from .verdict import FAIL, PASS, BoundExpectation, Verdict
+from .verdict import FAIL, BoundExpectation, Verdict
 
 #: With more expectations, those that passed are only counted.
 MAX_ROWS = 6
@@ -44,11 +44,11 @@ class VerdictRow(NamedTuple):
 
 
 def verdict_rows(result: RunResult) -> tuple[VerdictRow, ...]:
-    """Return a row for each expectation, and for each check that did not pass or has a caveat."""
+    """Return a row for each expectation, and for each built-in check that did not pass."""
     history, verdicts = result.history, result.verdicts
     bound = ScenarioBinding(result.scenario, history).expectations() if result.scenario.expect else []
     expectations = {(e.text, e.line): e for e in bound if e.subject not in ("violates", "convergence")}
-    own = [v for v in verdicts if (v.name, v.line) in expectations or v.violates or v.caveat or not v.passed]
+    own = [v for v in verdicts if (v.name, v.line) in expectations or v.violates or not v.passed]
     shown = own
     if len(own) > MAX_ROWS:
         shown = sorted((v for v in own if v.caveat or not v.passed), key=lambda v: (v.passed, v.state is not FAIL))
@@ -65,7 +65,8 @@ def verdict_rows(result: RunResult) -> tuple[VerdictRow, ...]:
 
 
 def _plain_row(verdict: Verdict, history: History) -> VerdictRow:
-    result = ("" if verdict.caveat or verdict.violates else verdict.sentence) or f"{verdict.name}: {verdict.seen}"
+    seen = verdict.seen.removeprefix(f"{verdict.violates}: ")
+    result = ("" if verdict.caveat or verdict.violates else verdict.sentence) or f"{verdict.name}: {seen}"
     result = with_short_digests(strip_error(result if verdict.explanation is None else verdict.explanation.headline))
     is_refused = verdict.name == TimelineCheck.name and verdict.state is FAIL and verdict.violations
     times = (verdict.violations[0].at if is_refused else verdict.certain_at, verdict.at, history.end)
@@ -99,7 +100,7 @@ def _check_row(verdict: Verdict, verdicts: Sequence[Verdict], history: History) 
     check = next((other for other in verdicts if other.name == check_of(verdict.violates)), verdict)
     first = {broken.property: broken.at for broken in reversed(check.broken)}
     gaps = sorted(Gap(at, at, name) for name, at in first.items())
-    if check.state is PASS and not verdict.violates:
-        gaps = []
+    if verdict.violates not in ("", check.name):  # it names one property of the check
+        gaps = [gap._replace(label="") for gap in gaps if gap.label == verdict.violates]
     services = tuple(dict.fromkeys(problem.service for problem in check.violations if problem.service))
     return _plain_row(verdict, history)._replace(judged=(Period(0, history.end),), gaps=tuple(gaps), names=services)

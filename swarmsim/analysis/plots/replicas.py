@@ -18,10 +18,10 @@ from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_length
 from ..checks.expectations.outage_summary import OutageSummary
 from ..history import History, ServiceOutage, StepFunction, TraceSource, View, read
-from ..history.downtime import read_downtime
+from ..history.downtime import Downtime, read_downtime
 from ..history.requests import losses_by_service, lost_periods
 from ..history.services import ServiceHistory
-from ..history.step_function import joint_spans, merge_periods, running_total
+from ..history.step_function import Period, joint_spans, merge_periods, running_total
 from . import style
 from .entries import entry_windows, shade_faults
 from .steps import RESOLUTION, Slab, downsample, line_width, min_visible_time, to_polygons
@@ -46,7 +46,8 @@ DASHED = (0, (3, 2))
 
 SERVING_KEY = LegendKey("serving", SERVING_FILL, GREEN)
 DESIRED_KEY = LegendKey("desired", BLACK, line=DASHED)
-OUTAGE_KEY = LegendKey("under-replicated", "white", VERMILLION, hatch="//////")
+DEGRADED_KEY = LegendKey("degraded", "none", ORANGE, hatch="//////")
+DOWN_KEY = LegendKey("down", "#E58F78", "none")
 UNREACHABLE_KEY = LegendKey("unreachable", UNREACHABLE_FILL, ORANGE, hatch="+++")
 PARTLY_KEY = LegendKey("partly unreachable", "#FCF1D6", ORANGE, hatch="\\\\\\")
 LOST_KEY = LegendKey("requests lost", "#A32800", "none", height=0.5)
@@ -64,10 +65,13 @@ class TaskCounts(NamedTuple):
 class Label(NamedTuple):
     """A text in a service's strip."""
 
-    at: float  # the time at its middle
+    at: float  # the time at its middle, or at its start if it has no period
     text: str
     #: Its preferred height in the strip, from 0 at the top to 1.
     height: float = 0.72
+    #: The time that it is about. If neither the text nor a shorter one fits in there, it is left out.
+    period: Period | None = None
+    shorter: tuple[str, ...] = ()
 
 
 Outages = Mapping[str, Sequence[ServiceOutage]]  # by service
@@ -156,7 +160,7 @@ def draw_services(
     spans = [count_spans(service, history.without_route(service.name), until) for service in shown]
     keys = [SERVING_KEY, DESIRED_KEY]
     for row, service in enumerate(shown):
-        y = _draw_strip(axes, row, service, spans[row], outages[service.name])
+        y = _draw_strip(axes, row, service, spans[row], downtimes[service.name])
         visible = [outage for outage in outages[service.name] if outage.until >= since]
         texts = [label._replace(at=max(label.at, since)) for label in _outage_labels(history, service.name, visible)]
         keys += _draw_partly_unreachable(axes, history, service.name, y, until)
@@ -164,7 +168,8 @@ def draw_services(
         texts += _draw_versions(axes, history, service.name, y, until)
         _draw_labels(axes, row, texts + _state_labels(service, until))
     _draw_others(axes, describe_others(services, shown, outages), len(shown))
-    keys += [OUTAGE_KEY] if any(outages[service.name] for service in shown) else []
+    keys += [DEGRADED_KEY] if any(downtimes[service.name].degraded_periods for service in shown) else []
+    keys += [DOWN_KEY] if any(downtimes[service.name].down_periods for service in shown) else []
     keys += [UNREACHABLE_KEY] if any(counts.unreachable for strip in spans for _, _, counts in strip) else []
     style.draw_header(axes, "Services: tasks", list(dict.fromkeys(keys)))
     return axes
@@ -180,9 +185,7 @@ def _draw_others(axes: Axes, text: str, count: int) -> None:
         axes.text(0.005, count + below / 2, text, transform=axes.get_yaxis_transform(), size=LABEL_SIZE, va="center")
 
 
-def _draw_strip(
-    axes: Axes, row: int, service: ServiceHistory, spans: list[CountSpan], outages: Sequence[ServiceOutage]
-) -> CountToY:
+def _draw_strip(axes: Axes, row: int, service: ServiceHistory, spans: list[CountSpan], downtime: Downtime) -> CountToY:
     # The top of the scale: the largest of all counts, where the unreachable tasks are stacked on the serving ones.
     peak = max(1, *(max(*counts, counts.serving + counts.unreachable) for _, _, counts in spans))
 
@@ -193,12 +196,16 @@ def _draw_strip(
     _fill(axes, [Slab(a, b, y(0), y(counts.serving)) for a, b, counts in spans], SERVING_FILL, "none")
     unreachable = [Slab(a, b, y(n.serving), y(n.serving + n.unreachable)) for a, b, n in spans if n.unreachable]
     _fill(axes, unreachable, UNREACHABLE_FILL, ORANGE, UNREACHABLE_KEY.hatch, zorder=1.4)
-    _fill(axes, list(_missing_slabs(spans, outages, y)), "none", VERMILLION, "//////", zorder=1.6)
+    for key, periods, zorder in (
+        (DEGRADED_KEY, downtime.degraded_periods, 1.6),
+        (DOWN_KEY, downtime.down_periods, 1.3),
+    ):
+        _fill(axes, list(_missing_slabs(spans, periods, y)), key.color, key.edge, key.hatch, zorder)
     _draw_line(axes, [(a, b, y(counts.serving)) for a, b, counts in spans], GREEN, "-", 1.6)
     if not service.is_job:
         _draw_line(axes, [(a, b, y(counts.desired)) for a, b, counts in spans], BLACK, DASHED, 0.9)
     lasting = [counts for a, b, counts in spans if b - a > min_visible_time(axis_period(axes).length)]
-    lowest = [outage.lowest for outage in outages]
+    lowest = [outage.lowest for outage in downtime.outages]
     reached = [number for counts in reversed(lasting) for number in (counts.serving, counts.desired)]
     labeled: list[int] = []
     for number in dict.fromkeys([0, min(peak, _scale_max(service)), *lowest, *reached]):
@@ -215,7 +222,7 @@ def _fill(axes: Axes, slabs: list[Slab], face: str, edge: str, hatch: str = "", 
         axes.add_collection(PolyCollection(shapes, zorder=zorder, **props), autolim=False)
 
 
-def _missing_slabs(spans: Sequence[CountSpan], outages: Sequence[ServiceOutage], y: CountToY) -> Iterator[Slab]:
+def _missing_slabs(spans: Sequence[CountSpan], outages: Sequence[Period], y: CountToY) -> Iterator[Slab]:
     """Yield the area between the serving and the desired count during each outage."""
     for a, b, counts in spans:
         during = [outage for outage in outages if outage.since < b and a < outage.until]
@@ -259,7 +266,7 @@ def _draw_harm(axes: Axes, row: int, history: History, name: str, end: Micros, k
         ]
         axes.broken_barh(bars, (row + 0.86, 0.08), color=LOST_KEY.color, linewidth=0.8, zorder=2.5, label="lost")
         longest, (count, sent) = max(lost, key=lambda period: period.length), losses_by_service(history.clients)[name]
-        labels.append(Label((longest.since + min(end, longest.until)) / 2, f"{count:,} of {sent:,} requests lost"))
+        labels.append(Label(longest.since, f"{count:,} of {sent:,} requests lost"))
         keys.append(LOST_KEY)
     if starts := [at for at in history.application.starts_without_data.get(name, ()) if at <= end]:
         props = style.marker_props(NO_DATA_KEY) | {"markersize": 10, "zorder": 5, "label": NO_DATA_KEY.label}
@@ -267,9 +274,8 @@ def _draw_harm(axes: Axes, row: int, history: History, name: str, end: Micros, k
         labels.append(Label(starts[0], "started without its data", 0.5))
         keys.append(NO_DATA_KEY)
     if history.is_longer_unreachable(name):
-        since, until = max(history.unreachable[name].down_periods, key=lambda period: period.length)
-        if since < end:
-            labels.append(Label((since + min(until, end)) / 2, f"unreachable for {format_length(until - since)}", 0.4))
+        period = max(history.unreachable[name].down_periods, key=lambda period: period.length)
+        labels.append(Label(sum(period) / 2, f"unreachable for {format_length(period.length)}", 0.4, period))
     return labels
 
 
@@ -291,7 +297,10 @@ def _draw_versions(axes: Axes, history: History, name: str, y: CountToY, end: Mi
         if slabs:
             a, b, low, high = max(slabs, key=lambda slab: (slab.until - slab.start) * (slab.low - slab.high))
             text = image if images.count(image) == 1 else f"version {i + 1}"
-            labels.append(Label((a + b) / 2, style.truncate_start(text, 1.6, LABEL_SIZE), (low + high) / 2 % 1))
+            period = next(p for p in merge_periods(Period(s.start, s.until) for s in slabs) if b <= p.until)
+            shorter = (f":{text.rpartition(':')[2]}",) if ":" in text else ()  # the image's tag
+            text = style.truncate_start(text, 1.6, LABEL_SIZE)
+            labels.append(Label((a + b) / 2, text, (low + high) / 2 % 1, period, shorter))
     return labels
 
 
@@ -309,11 +318,16 @@ def _draw_labels(axes: Axes, row: int, labels: list[Label]) -> None:
     width, line = style.width_of(axes), 0.15 / style.row_height(axes)
     shown = axis_period(axes)
     taken: list[tuple[float, float, float]] = []
-    for at, label, preferred in (label for label in labels if label.at >= shown.since):
-        text = style.truncate(label, 4.0, LABEL_SIZE)
+    for at, label, preferred, period, shorter in (label for label in labels if label.at >= shown.since):
+        anchor, low, high = (
+            min(max(time - shown.since, 0) / shown.length, 1) * width for time in (at, *(period or shown))
+        )
+        choices = (style.truncate(text, 4.0, LABEL_SIZE) for text in (label, *shorter))
+        text = next((text for text in choices if style.text_width(text, LABEL_SIZE) + 0.1 <= high - low), "")
+        if not text:
+            continue
         needed = style.text_width(text, LABEL_SIZE) + 0.1
-        middle = (at - shown.since) * width / shown.length
-        left = min(max(middle - needed / 2, 0.03), max(width - needed, 0.03))  # keep it inside the panel
+        left = min(max(anchor - needed / 2 if period else anchor, low), high - needed)
         for height in (max(preferred, line / 2), preferred - 1.01 * line, preferred + 1.01 * line):
             covers = any(left < b and a < left + needed and abs(height - other) < line for a, b, other in taken)
             if line / 2 <= height <= 1 - line / 2 and not covers:
@@ -330,6 +344,10 @@ def _outage_labels(history: History, name: str, outages: Sequence[ServiceOutage]
         longest = format_length(max(outage.length for outage in outages))
         worst = min(outages, key=lambda outage: outage.lowest)
         text = f"under-replicated {len(outages)} times: longest {longest}, lowest {worst.lowest} of {worst.desired}"
-        return [Label((outages[0].since + outages[-1].until) / 2, text)]
-    ranked = sorted(outages, key=lambda o: -o.length)
-    return [Label((o.since + o.until) / 2, OutageSummary.of(history, name, o).label(" of ")) for o in ranked]
+        return [Label(outages[0].since, text)]
+    labels = []
+    for outage in sorted(outages, key=lambda outage: -outage.length):
+        text, period = OutageSummary.of(history, name, outage).label(" of "), Period(outage.since, outage.until)
+        shorter = text.removesuffix(" until the end"), format_length(outage.length)
+        labels.append(Label(sum(period) / 2, text, period=period, shorter=shorter))
+    return labels

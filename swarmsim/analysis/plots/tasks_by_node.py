@@ -9,6 +9,7 @@ lasting change of status share one row.
 
 from __future__ import annotations
 
+import re
 from collections import Counter, defaultdict
 from collections.abc import Sequence
 from math import ceil
@@ -47,7 +48,7 @@ FAILED = LegendKey("failed", VERMILLION, marker="X")
 COMPLETED = LegendKey("completed", "white", marker="o")
 
 MAX_ROWS = 40
-MIN_ROOM = 0.35  # in inches, for the names of services
+MIN_ROOM, MIN_REASON_ROOM = 0.35, 0.8  # in inches, for the names of services and for the scheduler's reason
 #: With more nodes than this, the idle ones share a row.
 MAX_ROWS_WITH_IDLE = 12
 
@@ -59,6 +60,8 @@ class StatusLabel(NamedTuple):
     word: str
     #: If two labels overlap, the one with the lower rank is drawn.
     rank: int
+    #: For a reason: the end of the wait, which the label does not pass.
+    until: Micros | None = None
 
 
 class NodeRow:
@@ -174,8 +177,10 @@ def _reason_labels(history: History, unassigned: NodeTasks, end: Micros) -> list
     for recorded in history.trace.of(TaskChanged):
         e = recorded.event
         if e.error and e.now is TaskState.PENDING and any(unassigned.counts.at(recorded.at + min_visible_time(end))):
-            first.setdefault(f"{e.service}: {e.error}", recorded.at)
-    return [StatusLabel(at, style.truncate(text, 5.0, SMALL), 1) for text, at in first.items()]
+            reason = re.sub(r"^no suitable node \((.*)\)$", r"\1", e.error)  # the row's name says that much
+            first.setdefault(f"{e.service}: {reason}", recorded.at)
+    ends = [since for since, _, counts in unassigned.counts.spans(0, end) if not any(counts)]
+    return [StatusLabel(at, text, 1, next((t for t in ends if t > at), end)) for text, at in first.items()]
 
 
 def tasks_height(count: int) -> float:
@@ -299,14 +304,19 @@ def _draw_labels(axes: Axes, i: int, labels: Sequence[StatusLabel], services: St
 
     lasting = _drop_brief_unknown(labels, (style.text_width("UNKNOWN", size) + 0.1) / inches_per_us)
     for label in sorted(lasting, key=lambda label: (label.rank, label.at)):
-        needed = style.text_width(label.word, size) + 0.08
+        lines = [label.word]
+        if label.until is not None:
+            room = (min(label.until, end) - label.at) * inches_per_us - 0.08
+            count = 2 if style.row_height(axes) > 0.25 else 1
+            lines = style.wrap_text(label.word, room, count, size) if room > MIN_REASON_ROOM else []
+        needed = max((style.text_width(line, size) for line in lines), default=0) + 0.08
         left = min((label.at - start) * inches_per_us, style.width_of(axes) - needed)
-        if label is lasting[-1] and taken:  # without the last label, the one before it would seem to last
+        if label is lasting[-1] and taken and label.until is None:  # or else the one before it would seem to last
             left = min(max(left, *(b for _, b in taken)), style.width_of(axes) - needed)
-        if label.at > end or any(left < b and a < left + needed for a, b in taken):
+        if label.at > end or not lines or any(left < b and a < left + needed for a, b in taken):
             continue
         taken.append((left, left + needed))
-        write(left, label.word)
+        write(left, "\n".join(lines))
     for since, until, names in services.spans(start, end):
         left, right = (since - start) * inches_per_us, (until - start) * inches_per_us
         for a, b in sorted(taken):  # find the first room between the other labels

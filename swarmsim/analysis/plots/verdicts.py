@@ -103,7 +103,7 @@ def _draw_bar(axes: Axes, row: VerdictRow, story: Story, y: float) -> set[Legend
     if story.cut < story.end:
         cut = x(story.cut) + 0.05
         axes.plot([cut - 0.03, cut + 0.03], [y + 0.11, y - 0.11], color="white", linewidth=3, zorder=3)
-    taken += [(x(gap.since), x(gap.until)) for gap in gaps if gap.since == gap.until]
+    taken += [(x(gap.since) - 0.09, x(gap.until) + 0.09) for gap in gaps if gap.since == gap.until]
     for gap in gaps[:MAX_LABELS]:
         if gap.label and gap.is_failure:
             taken += _draw_label(axes, gap.label, (x(gap.since), x(gap.until)), y, taken)

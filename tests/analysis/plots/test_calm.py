@@ -3,14 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from math import inf
 from typing import Any
 
 import pytest
+from matplotlib.colors import same_color
 
-from swarmsim.analysis.checks.rows import verdict_rows
+import swarmsim
+from swarmsim.analysis.checks.expectations.answer import Gap
+from swarmsim.analysis.checks.rows import VerdictRow, verdict_rows
+from swarmsim.analysis.checks.story import Story
 from swarmsim.analysis.history.beliefs import read_beliefs
+from swarmsim.analysis.history.step_function import Period
 from swarmsim.analysis.plots import style
+from swarmsim.analysis.plots.replicas import DEGRADED_KEY, DOWN_KEY
+from swarmsim.analysis.plots.verdicts import draw_verdicts
 from .drawn import overlaps, panels, texts, words
 from .test_story import ON_WORKERS, SERVERS, WEB, WORKERS, crash, run, times
 
@@ -26,7 +34,7 @@ def test_a_hanging_update_is_painted_and_counted_from_its_start_and_has_its_reas
 
     assert times(result, "fails") == [30, 330]
     assert any("300.0 s" in text for text in words(found["Expectations"]))
-    (reason,) = [text for text in found["Nodes"].texts if "port already in use" in text.get_text()]
+    (reason,) = [text for text in found["Nodes"].texts if "port already in" in text.get_text().replace("\n", " ")]
     assert reason.get_position()[1] < 1  # in the first row
 
 
@@ -143,3 +151,70 @@ def test_fitting_a_text_measures_each_letter_only_a_few_times(
     fit(text)
 
     assert 0 < len(measured) < 2 * len(text)
+
+
+def extent(axes: Any, text: Any) -> tuple[float, float]:
+    """Return the times at a text's left and right edges."""
+    (left, _), (right, _) = axes.transData.inverted().transform(text.get_window_extent())
+    return left, right
+
+
+def test_down_and_degraded_have_different_fills_for_their_own_periods() -> None:
+    timeline = [{"at": "10s", "crash": "w1"}, {"at": "15s", "crash": "w2"}]
+    axes = panels(run(cluster=WORKERS, services=WEB, timeline=timeline, duration="18s").plot())["Services"]
+
+    def period(fills: list[Any]) -> tuple[float, float]:
+        xs = [x for fill in fills for path in fill.get_paths() for x in path.vertices[:, 0]]
+        return min(xs), max(xs)
+
+    assert period([fill for fill in axes.collections if fill.get_hatch() == DEGRADED_KEY.hatch]) == (10, 15)
+    assert period([fill for fill in axes.collections if same_color(fill.get_facecolor(), DOWN_KEY.color)]) == (15, 18)
+    assert {"down", "degraded"} <= set(words(axes))
+
+
+@pytest.mark.parametrize("at", [10, 60, 150])
+def test_the_labels_of_an_outage_and_of_a_wait_stay_within_their_time(at: int) -> None:
+    pinned = {"db": {"image": "db:1", "deploy": {"placement": {"constraints": ["node.hostname == w1"]}}}}
+    timeline = [{"at": f"{at}s", "drain": "w1"}, {"at": f"{at + 40}s", "activate": "w1"}]
+    result = run(cluster=WORKERS, services=pinned, timeline=timeline)
+    (outage,), figure = result.history.downtime["db"].outages, result.plot()
+    found = panels(figure)
+    texts(figure)
+
+    (length,) = [text for text in found["Services"].texts if text.get_bbox_patch()]
+    (reason,) = [text for text in found["Nodes"].texts if text.get_text().startswith("db:")]
+
+    left, right = extent(found["Services"], length)
+    assert outage.since / 1e6 <= left < right <= outage.until / 1e6
+    left, right = extent(found["Nodes"], reason)
+    assert at <= left < right <= at + 40.2
+
+
+def test_a_built_in_check_that_passed_with_a_caveat_has_no_row() -> None:
+    result = crash({"service": "web", "restored_within": "60s"})
+    checks = [verdict for verdict in result.verdicts if verdict.always]
+    result.__dict__["verdicts"] = [*result.verdicts, replace(checks[0], caveat="one replica cannot be reached")]
+
+    assert [row.subject for row in verdict_rows(result)] == ["service"]
+
+
+def test_the_row_of_a_violated_property_has_only_its_own_violation_and_names_it_once() -> None:
+    result = swarmsim.run("figure-8")
+    broken = [each for verdict in result.verdicts for each in verdict.broken]
+    rows = {row.name: row for row in verdict_rows(result)}
+
+    for name in ("leader completeness", "state machine safety"):
+        row = rows[f"violates {name}"]
+        assert [gap.since for gap in row.gaps] == [min(each.at for each in broken if each.property == name)]
+        assert row.result.count(name) == 1
+
+
+def test_the_label_of_a_violation_is_not_beyond_the_mark_of_another() -> None:
+    gaps = (Gap(500, 500, "first"), Gap(508, 508, "second"))
+    row = VerdictRow("FAIL", "raft safety", judged=(Period(0, 1000),), gaps=gaps)
+    axes = style.panel_axes(None, 1.0)
+
+    draw_verdicts(axes, [row], Story(set(), [], 1000, 1000))
+
+    lefts = {text.get_text(): text.get_position()[0] / style.AXIS_WIDTH for text in axes.texts}
+    assert lefts["first"] < 0.5 < 0.508 < lefts["second"]
