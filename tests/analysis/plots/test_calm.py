@@ -217,4 +217,5 @@ def test_the_label_of_a_violation_is_not_beyond_the_mark_of_another() -> None:
     draw_verdicts(axes, [row], Story(set(), [], 1000, 1000))
 
     lefts = {text.get_text(): text.get_position()[0] / style.AXIS_WIDTH for text in axes.texts}
-    assert lefts["first"] < 0.5 < 0.508 < lefts["second"]
+    assert lefts["first"] < 0.5
+    assert lefts["second"] > 0.508

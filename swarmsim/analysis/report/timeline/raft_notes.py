@@ -94,7 +94,7 @@ def role_rows(rows: Sequence[NoteGroup[Any]], history: History) -> Iterator[Note
     """Yield a row for the changes of the servers' columns that would otherwise appear on a later, unrelated row."""
     events = history.trace.of(ev.BecameFollower, ev.BecameCandidate, ev.RaftRestarted)
     cell, nodes = partial(format_cell, history), history.nodes.by_name
-    changes = (r for r in events if cell(r.event.node, r.at) != cell(r.event.node, r.at - 1))
+    changes = (r for r in events if r.event.node in nodes and cell(r.event.node, r.at) != cell(r.event.node, r.at - 1))
     by_row = group_by(changes, lambda recorded: bisect_right(rows, recorded.at, key=lambda row: row.at))
     for position, (before, after) in enumerate(pairwise(rows), 1):
         won = after.first.term if after.kind is ev.BecameLeader else None  # that row has the election's changes
