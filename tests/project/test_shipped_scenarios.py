@@ -23,7 +23,7 @@ import swarmsim
 from swarmsim.analysis.checks.convergence.leadership import LeaderTracker
 from swarmsim.analysis.history.step_function import joint_spans
 from swarmsim.analysis.plots import lanes, replicas
-from swarmsim.analysis.plots.replicas import OUTAGE_KEY, UNREACHABLE_FILL, choose_services
+from swarmsim.analysis.plots.replicas import DEGRADED_KEY, DOWN_KEY, UNREACHABLE_FILL, choose_services
 from swarmsim.analysis.plots.steps import RESOLUTION
 from swarmsim.analysis.plots.style import BLUE, ORANGE, SKY
 from swarmsim.analysis.report.columns import NodeGrid
@@ -115,10 +115,11 @@ def letter_at(bars: list[tuple[float, float, str]], at: int) -> str:
 
 
 def hatched(axes: Axes, rows: int) -> list[float]:
-    """Return the number of seconds for which each service is hatched as under-replicated."""
+    """Return the number of seconds for which each service is hatched as degraded or filled as down."""
     seconds = [0.0] * rows
     for shapes in axes.collections:
-        if isinstance(shapes, PolyCollection) and shapes.get_hatch() == OUTAGE_KEY.hatch:
+        is_down = DOWN_KEY.color.lower() in map(to_hex, shapes.get_facecolor())
+        if isinstance(shapes, PolyCollection) and (is_down or shapes.get_hatch() == DEGRADED_KEY.hatch):
             for path in shapes.get_paths():
                 x, y = path.vertices[:, 0], path.vertices[:, 1]
                 seconds[int(y.mean())] += x.max() - x.min()
