@@ -15,7 +15,7 @@ from matplotlib.collections import PolyCollection
 
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros
-from swarmsim.text import count_of, format_length
+from swarmsim.text import count_of, format_length, format_run_time
 from ..checks.expectations.outage_summary import OutageSummary
 from ..history import History, ServiceOutage, StepFunction, TraceSource, View, read
 from ..history.downtime import Downtime, read_downtime
@@ -72,6 +72,8 @@ class Label(NamedTuple):
     #: The time that it is about. If neither the text nor a shorter one fits in there, it is left out.
     period: Period | None = None
     shorter: tuple[str, ...] = ()
+    #: What is drawn instead if it is left out.
+    fallback: Label | None = None
 
 
 Outages = Mapping[str, Sequence[ServiceOutage]]  # by service
@@ -313,21 +315,24 @@ def _state_labels(service: ServiceHistory, end: Micros) -> list[Label]:
     return [Label(at, UPDATE_LABELS[state], 0.09) for at, state in reversed(states[-MAX_LABELS:]) if state]
 
 
+def _fit(label: Label, shown: Period, width: float) -> tuple[str, float, float, float] | None:
+    """Return the first of a label's texts that fits, its left edge and width in inches, and its preferred height."""
+    times = (label.at, *(label.period or shown))
+    anchor, low, high = (min(max(time - shown.since, 0) / shown.length, 1) * width for time in times)
+    for text in (style.truncate(text, 4.0, LABEL_SIZE) for text in (label.text, *label.shorter)):
+        if (needed := style.text_width(text, LABEL_SIZE) + 0.1) <= high - low:
+            left = anchor - needed / 2 if label.period else anchor
+            return text, min(max(left, low), high - needed), needed, label.height
+    return _fit(label.fallback, shown, width) if label.fallback else None
+
+
 def _draw_labels(axes: Axes, row: int, labels: list[Label]) -> None:
     """Draw the labels in order. One that would cover another moves up or down, or is left out."""
     width, line = style.width_of(axes), 0.15 / style.row_height(axes)
     shown = axis_period(axes)
     taken: list[tuple[float, float, float]] = []
-    for at, label, preferred, period, shorter in (label for label in labels if label.at >= shown.since):
-        anchor, low, high = (
-            min(max(time - shown.since, 0) / shown.length, 1) * width for time in (at, *(period or shown))
-        )
-        choices = (style.truncate(text, 4.0, LABEL_SIZE) for text in (label, *shorter))
-        text = next((text for text in choices if style.text_width(text, LABEL_SIZE) + 0.1 <= high - low), "")
-        if not text:
-            continue
-        needed = style.text_width(text, LABEL_SIZE) + 0.1
-        left = min(max(anchor - needed / 2 if period else anchor, low), high - needed)
+    fitted = (_fit(label, shown, width) for label in labels if label.at >= shown.since)
+    for text, left, needed, preferred in filter(None, fitted):
         for height in (max(preferred, line / 2), preferred - 1.01 * line, preferred + 1.01 * line):
             covers = any(left < b and a < left + needed and abs(height - other) < line for a, b, other in taken)
             if line / 2 <= height <= 1 - line / 2 and not covers:
@@ -345,9 +350,11 @@ def _outage_labels(history: History, name: str, outages: Sequence[ServiceOutage]
         worst = min(outages, key=lambda outage: outage.lowest)
         text = f"under-replicated {len(outages)} times: longest {longest}, lowest {worst.lowest} of {worst.desired}"
         return [Label(outages[0].since, text)]
-    labels = []
+    labels: list[Label] = []
     for outage in sorted(outages, key=lambda outage: -outage.length):
         text, period = OutageSummary.of(history, name, outage).label(" of "), Period(outage.since, outage.until)
         shorter = text.removesuffix(" until the end"), format_length(outage.length)
-        labels.append(Label(sum(period) / 2, text, period=period, shorter=shorter))
+        # The longest outage is always named. If it is too brief, a note above the strip gives its time.
+        note = None if labels else Label(outage.since, f"at {format_run_time(outage.since)}: {text}", 0.09)
+        labels.append(Label(sum(period) / 2, text, period=period, shorter=shorter, fallback=note))
     return labels

@@ -81,7 +81,7 @@ def counted_notes(history: History, verdicts: Sequence[Verdict], others: Sequenc
     """Return a note for each event that an expectation counts, unless one of the `others` is about it."""
     counted = {seq for verdict in verdicts for seq in verdict.counted}
     if counted:
-        counted -= {seq for note in others for seq in _told_by(note, history)}
+        counted -= {seq for note in others for seq in _reported_by(note, history)}
     notes: list[Note[Any]] = []
     for recorded in (history.trace[seq] for seq in sorted(counted)):
         event, action = recorded.event, history.actions.get(recorded.seq)
@@ -93,16 +93,16 @@ def counted_notes(history: History, verdicts: Sequence[Verdict], others: Sequenc
     return notes
 
 
-def _told_by(note: Note[Any], history: History) -> list[int]:
-    """Return the `seq` of each event that a note tells. A decision about a task also tells the write that stores it."""
+def _reported_by(note: Note[Any], history: History) -> list[int]:
+    """Return the `seq` of each event that a note reports. A decision about a task includes the write that stores it."""
     fact = note.fact
     if isinstance(fact, GossipNote):
         return [step.recorded.seq for step in fact.steps]
-    told = [note.seq] if note.is_about_its_event(history.trace) else []
+    reported = [note.seq] if note.is_about_its_event(history.trace) else []
     if isinstance(fact, ev.RestartScheduled | ev.TaskPlaced | ev.TaskNotPlaced):
         task = history.tasks.by_id.get(getattr(fact, "replacement", fact.task))
-        told += [write.seq for write in task.events if write.at == note.at] if task else []
-    return told
+        reported += [write.seq for write in task.events if write.at == note.at] if task else []
+    return reported
 
 
 class NoteCollector:
