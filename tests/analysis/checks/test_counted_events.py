@@ -150,8 +150,9 @@ class Idle(swarmsim.components.Orchestrator):
 
 def test_a_proposed_value_and_an_entry_with_its_repetitions_select_events() -> None:
     timeline = [{"at": "1s", "propose": "m1", "value": "x=10", "name": "write", "times": 2, "every": "1s"}]
+    timeline.append({"at": "4s", "propose": "m1", "value": "x=1"})
     applied = {"event": "EntriesApplied", "node": "m2"}
-    expect = [applied | {"values": "x=10", "count": 2}, applied | {"values": "x=1", "count": 0}]
+    expect = [applied | {"values": "x=10", "count": 2}, applied | {"values": "x=1", "count": 1}]
 
     result = run(*expect, {"event": "StepSent", "entry": "write", "count": 2}, **RAFT | {"timeline": timeline})
 
