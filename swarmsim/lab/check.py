@@ -114,13 +114,17 @@ class StageProgress(NamedTuple):
     preview: StageResult | None = None  # the failure of the latest run, which has not been shrunk
 
 
+def student_job(lab: str, file: str, stage: str, seeds: Sequence[int] | None, watch: bool = True) -> StageJob:
+    """Return the job of a student's check, in the terminal and on the page. A single seed repeats only that run."""
+    seeds = seeds or lab_named(lab).default_seeds(stage)
+    return StageJob(lab, file, stage, seeds, explain=True, watch=watch, with_schedules=len(seeds) > 1)
+
+
 def check(
     lab: str, file: str, stages: Sequence[str], seeds: Sequence[int] | None, jobs: int | None, watch: bool
 ) -> Iterator[StageResult]:
     """Yield the explained result of each stage, from worker processes."""
-    default_seeds = lab_named(lab).default_seeds
-    is_range = seeds is not None and len(seeds) > 1  # a single seed repeats one run
-    stage_jobs = [StageJob(lab, file, stage, seeds or default_seeds(stage), True, watch, is_range) for stage in stages]
+    stage_jobs = [student_job(lab, file, stage, seeds, watch) for stage in stages]
     return iter(ParallelMap(check_stage, stage_jobs, _worker_died, jobs))
 
 

@@ -4,7 +4,7 @@ from pathlib import Path
 
 from playwright.sync_api import Page, expect
 
-from swarmsim.lab.check import StageJob, check_stage
+from swarmsim.lab.check import check_stage, student_job
 from . import bugs
 
 NEW_TERM = "self.current_term += 1"
@@ -35,11 +35,13 @@ def check_like_the_command_line(page: Page, lab: str, code: str, stage: str, run
     upload(page, code)
     start_check(page, stage, f"1..{runs}")
     Path(f"{lab}.py").write_text(code, encoding="utf-8")
-    result = check_stage(StageJob(lab, f"{lab}.py", stage, range(1, runs + 1), explain=True, watch=True))
+    result = check_stage(student_job(lab, f"{lab}.py", stage, range(1, runs + 1)))
 
     expect(page.locator("#status")).to_contain_text(stage)
     assert page.inner_text("#status") == f"{result.state} {stage}"
-    assert page.inner_text("#stages [aria-pressed=true] small").startswith(f"{result.passed} of {runs} runs pass")
+    assert page.inner_text("#stages [aria-pressed=true] small").startswith(
+        f"{result.passed} of {result.runs} runs pass"
+    )
     report = page.locator("#report :is(.bad, pre:not(.warnings))").all_text_contents()
     assert "\n".join(report) == "\n".join(result.reasons)
     assert result.log.endswith(page.text_content("#log") or "no log")

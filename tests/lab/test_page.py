@@ -288,3 +288,21 @@ def test_a_stage_that_passes_shows_its_warnings(address, started):
         checked(page, code, "elections", "1..10", "PASS")
 
         expect(page.locator("#report .warnings")).to_contain_text("warning: ")
+
+
+@pytest.mark.slow
+def test_a_short_range_of_seeds_has_the_directed_cases_of_the_command(address, started, tmp_path):
+    code = bugs.source("reconciler", 'task.state == "running", task.image == service.image', "-task.slot")
+    (tmp_path / "mine.py").write_text(code)
+    (result,) = check.check("reconciler", str(tmp_path / "mine.py"), ["replicas"], range(1, 4), 1, watch=False)
+    assert (result.state, result.passed) == ("FAIL", 3)
+
+    with tab(started, f"{address}lab.html#lab=reconciler") as page:
+        frame = checked(page, code, "replicas", "1..3", "FAIL")
+        expect(page.locator("#stages [aria-pressed=true] small")).to_have_text(f"3 of {result.runs} runs pass")
+        expect(frame.locator("#why")).to_contain_text("m1.reconcile(")
+        # Without permission to break inside words, each line still fits.
+        frame.locator("#why a").evaluate_all("all => all.forEach((a) => { a.style.overflowWrap = 'normal'; })")
+        assert frame.locator("#why").evaluate("list => list.scrollWidth <= list.clientWidth")
+
+        checked(page, code, "replicas", "2", "PASS")  # a single seed repeats one run

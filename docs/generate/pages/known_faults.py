@@ -32,8 +32,8 @@ PROGRAMS = """\
 
 BROWSER = """\
 - **The viewer** estimates from the faults whether a manager is reachable before the end of a run, unless the scenario
-  reads `reachability`. The estimate can be 3 s early, and can miss the effect of a link that loses only some packets.
-- **Labs.** In the browser, a short range of seeds has no directed cases. Use `swarmsim lab check` before you submit."""
+  reads `reachability`. The estimate can be 3 s early, and can miss the effect of a link that loses only some
+  packets."""
 
 
 def page() -> Iterator[str]:

@@ -157,11 +157,11 @@ def _write_stage_file(kind: str, paths: dict[str, str], text: str, label: str, f
 
 def _debug(name: str, file: str, stages: list[str], seeds: Sequence[int] | None) -> int:
     """Repeat the run that the check would report. If all runs pass, repeat the first one."""
-    from swarmsim.lab.check import StageJob, check_stage, debug, lab_named
+    from swarmsim.lab.check import check_stage, debug, student_job
 
     results = []
     for stage in stages:
-        job = StageJob(name, file, stage, seeds or lab_named(name).default_seeds(stage), True, watch=True)
+        job = student_job(name, file, stage, seeds)
         result = check_stage(job)
         results.append((job, result))
         echo(_headline(result))

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from swarmsim.errors import SwarmsimError
-from ..check import StageJob, StageProgress, StageResult, check_in_steps, lab_named
+from ..check import StageProgress, StageResult, check_in_steps, lab_named, student_job
 from ..playground import open_playground
 
 #: The seconds after which a check reports its progress.
@@ -33,21 +33,20 @@ def _write(lab: str, code: str) -> str:
 
 def start_check(lab: str, code: str, first_seed: str, last_seed: str) -> str:
     """Prepare the check of every stage. Without seeds, use those of `swarmsim lab check`."""
-    stages, file = lab_named(lab).all_stages, _write(lab, code)
-    for stage, runs in stages.items():
-        seeds = range(int(first_seed or 1), int(last_seed or runs) + 1)
-        _checks[stage] = check_in_steps(StageJob(lab, file, stage, seeds, explain=True, watch=True), previews=True)
+    file, seeds = _write(lab, code), range(int(first_seed), int(last_seed) + 1) if first_seed else None
+    for stage in lab_named(lab).all_stages:
+        _checks[stage] = check_in_steps(student_job(lab, file, stage, seeds), previews=True)
     return "null"
 
 
 def continue_check(stage: str, runs: int) -> str:
-    """Do a few more of the stage's `runs`. Only the last answer has a `state`."""
+    """Do a few more of the stage's `runs`. Only the last answer has a `state`, and counts failed directed cases."""
     deadline = time.monotonic() + PROGRESS_INTERVAL
     while isinstance(step := next(_checks[stage]), StageProgress):
         if step.preview or step.done == runs or time.monotonic() > deadline:
             preview = {"report": _report(step.preview) | {"isPreview": True}} if step.preview else {}
             return json.dumps({"done": step.done, "passed": step.passed, **preview})
-    return json.dumps({"state": step.state, "passed": step.passed, "report": _report(step)})
+    return json.dumps({"state": step.state, "passed": step.passed, "runs": step.runs, "report": _report(step)})
 
 
 def _report(result: StageResult) -> dict[str, Any]:

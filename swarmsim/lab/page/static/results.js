@@ -3,7 +3,8 @@
 
 import { h } from "../../../analysis/web/static/dom.js";
 
-function describeProgress({ state, passed, done, runs }, isRunning) {
+function describeProgress({ state, passed, done, runs: planned }, isRunning) {
+  const runs = Math.max(planned, done); // a directed case counts as a further run if it fails
   if (state) return `${passed} of ${runs} runs pass`;
   if (!isRunning) return `stopped after ${done} of ${runs} runs`;
   return done ? `run ${done} of ${runs}${done > passed ? `, ${done - passed} failed` : ""}` : "waiting";
