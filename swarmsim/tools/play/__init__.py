@@ -10,6 +10,7 @@ also runs in a web worker.
     links      replaces the values of a link's variables
     nodes      the form for the nodes
     saved_test writes a run as a regression test; `scenario.portable` leaves out its secrets
+    saved_raft names the servers of such a test by their roles
     forms      describes the form for each action, and parses the input
     server     the local transport: HTTP on the loopback address; `runs` gives each tab its own session
 

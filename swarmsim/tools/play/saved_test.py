@@ -9,6 +9,7 @@ only the last can be on the disk, so the earlier ones are always copies.
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections import Counter
 from collections.abc import Generator, Iterator, Mapping, Sequence
 from copy import deepcopy
@@ -43,6 +44,7 @@ from swarmsim.text import count_of, join_and
 from swarmsim.trace.events import ContainerExited, StepSent
 from .own_stack import side_files
 from .pasted import scenario_of_text
+from .saved_raft import by_role, committed_values
 
 TEST_NAME = "swarm-test.yaml"
 SEEDS = range(1, 11)
@@ -105,6 +107,8 @@ def make_test(played: Result, question: str, reads: list[str]) -> Generator[int,
     if reads:
         _restore_files(data, with_stack_items(played.scenario.data))
     data = {key: value for key, value in data.items() if key not in ("duration", "stop_at", "seed", "expect")}
+    if played.history.is_raft_only:
+        data["timeline"] = by_role(data.get("timeline") or [], played)
     if len(played.scenario.timeline) == sum(entry.live for entry in played.scenario.timeline):
         data["cluster"] = {key: value for key, value in data["cluster"].items() if key != "probes"}  # only for show
         data["timeline"] = _after_the_start(data.get("timeline") or [], played)
@@ -266,10 +270,21 @@ def _delay_uncertain_commands(data: ScenarioData, runner: Runner) -> Generator[i
 
 def _after_the_start(timeline: Sequence[Mapping[str, Any]], played: Result) -> list[Mapping[str, Any]]:
     """Delay the actions if they began soon after the swarm was steady, because with other seeds it would not be."""
+    if played.history.is_raft_only:
+        return list(_after_elections(timeline, played.history.nodes.elected))
     steady, times = played.history.entries.steady_at, [parse_duration(entry["at"]) for entry in timeline]
     if steady is None or not times or times[0] < steady:
         return list(timeline)
     return _delayed(timeline, max(0, steady + START_MARGIN - times[0]))
+
+
+def _after_elections(timeline: Sequence[Mapping[str, Any]], elections: list[Micros]) -> Iterator[Mapping[str, Any]]:
+    """Give each election of a Raft cluster more time, because votes split with other seeds. The order stays."""
+    for entry in timeline:
+        start = parse_duration(entry["at"])
+        times = (start, start + parse_duration(entry.get("for", "0s")))
+        at, end = (time + START_MARGIN * bisect_left(elections, time) for time in times)
+        yield {**entry, "at": format_duration(at), **({"for": format_duration(end - at)} if end > at else {})}
 
 
 def _delayed(timeline: Sequence[Mapping[str, Any]], delay: Micros, first: int = 0) -> list[Mapping[str, Any]]:
@@ -313,6 +328,7 @@ def _common_text(errors: Sequence[str]) -> str:
 def _expectations(results: Sequence[Result], has_refusals: bool, broken: list[str]) -> Iterator[dict[str, Any]]:
     first = results[0]
     yield from _first_counts(results)
+    yield from committed_values(results)
     for name, service in first.history.services.by_name.items():
         if not service.removed and all(name in result.history.services.by_name for result in results):
             short_name = first.scenario.stack.short_name(name)

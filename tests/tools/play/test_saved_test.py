@@ -8,12 +8,13 @@ from typing import Any
 
 import pytest
 
+from swarmsim.api.values import parse_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.run import run
 from swarmsim.scenario.compose.reader import parse_yaml
 from swarmsim.scenario.loader import Scenario
 from swarmsim.tools.play import saved_test
-from swarmsim.tools.play.playground import Playground
+from swarmsim.tools.play.playground import UNELECTED_RAFT, Playground
 from swarmsim.tools.play.saved_test import SavedTest, make_test, own_files
 
 Keys = dict[str, Any]
@@ -134,3 +135,30 @@ def test_a_scenario_is_no_stack_and_cannot_be_deployed(playground: Playground) -
     assert playground.op_inspect({"text": json.dumps(STACK)})["is_stack"] is True
     with pytest.raises(SwarmsimError, match="stack file"):
         playground.op_deploy(request)
+
+
+@pytest.mark.slow
+def test_a_raft_test_names_servers_by_role_and_keeps_the_order_of_its_actions() -> None:
+    session = Playground(Scenario(**UNELECTED_RAFT))
+
+    def act(action: Keys, then: int) -> None:
+        session.act(session.simulation.now, action)
+        session.simulation.advance(then)
+
+    session.simulation.advance(1_000_000)
+    old = session.simulation.cluster.leader()
+    act({"partition": old, "for": "2s"}, 1_000_000)
+    new = session.simulation.cluster.leader()
+    act({"propose": old, "value": "lost"}, 1000)
+    act({"crash": next(name for name in session.scenario.nodes if name not in (old, new))}, 1000)
+    act({"propose": new, "value": "kept"}, 2_000_000)
+
+    saved = session.op_save_test({})
+
+    test = keys_of(saved["file"])
+    partition, lost, crash, kept = test["timeline"]
+    targets = [partition["partition"], lost["propose"], crash["crash"], kept["propose"]]
+    assert targets == ["leader", f"{partition['name']}.target", "one of followers", "leader"]
+    assert parse_duration(partition["at"]) + parse_duration(partition["for"]) > parse_duration(kept["at"])
+    assert {"node": f"{kept['name']}.target", "committed": ["kept"]} in test["expect"]
+    assert saved["remark"].startswith("It passes")
