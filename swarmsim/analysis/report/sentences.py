@@ -11,7 +11,7 @@ template has no subject. The stage is put in front of it, as in "the scheduler a
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from enum import Enum
 from functools import cache
 from typing import Any, get_type_hints
@@ -274,6 +274,18 @@ def describe_all(events: Sequence[Any], action: StageAction | None, /, **texts: 
     subject = FIELD.search(pattern)
     is_plural = subject is not None and len(values(subject[1])) > 1
     return FIELD.sub(fill, _FORMS.sub(r"\2" if is_plural else r"\1", pattern))
+
+
+def describe_kind(kind: Any, texts: Mapping[str, str]) -> str:
+    """Return the sentence for any event with these fields. If no template has them all, name the kind and fields."""
+    pattern = _OPTIONAL.sub(
+        lambda part: part[1] if texts.keys() & dict(FIELD.findall(part[1])) else "", predicate(kind)
+    )
+    if kind not in SENTENCES or texts.keys() - dict(FIELD.findall(pattern)):
+        return ", ".join([kind.__name__, *(f"{name}: {text}" for name, text in texts.items())])
+    return FIELD.sub(lambda field: texts.get(field[1], "a node" if field[1] == "node" else "…"), pattern).replace(
+        " (…)", ""
+    )
 
 
 def _format_value(value: Any, unit: str | None) -> str:

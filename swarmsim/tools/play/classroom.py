@@ -140,13 +140,13 @@ class Classroom(Playground):
                 self.act(self.simulation.now, action)
 
     def check_goals(self) -> list[str]:
-        """Advance to `wait` after the last action, then return why each goal is not met, or "" if it is."""
+        """Advance to `wait` after the last action, then return the first unmet condition of each goal, or ""."""
         challenge = self.challenge
         times = [*(taken.ended or taken.at for taken in self.user_actions), *(at for at, _ in self._ended_faults)]
         until = max(times, default=challenge.keys.start) + challenge.keys.wait
         self.simulation.advance_to(max(until, self.simulation.now))
         evidence = self.evidence(challenge.keys.start)
-        return ["; ".join(filter(None, (condition(evidence) for condition in goal))) for goal in challenge.goals]
+        return [next(filter(None, (condition(evidence) for condition in goal)), "") for goal in challenge.goals]
 
     def evidence(self, since: Micros) -> Evidence:
         result = self.simulation.result()
@@ -184,7 +184,9 @@ class Classroom(Playground):
 
     def op_check(self, request: Request) -> Answer:
         failures = self.check_goals()
-        findings = self.simulation.result().judgement.findings if any(failures) else ()
+        findings = (
+            self.simulation.result().judgement.findings if any(failures) and not self.scenario.cluster.only else ()
+        )
         limitations = {finding.name: finding.reason for finding in findings if finding.outcome is Outcome.LIMITATION}
         goals = [not text for text in failures]
         return {"goals": goals, "passed": all(goals), "seen": failures, "limitations": list(limitations.items())}

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 from swarmsim.analysis.checks import ScenarioBinding, judge
 from swarmsim.analysis.checks.verdict import Counts, format_counts, in_counts
+from swarmsim.analysis.report.sentences import describe, describe_kind
 from swarmsim.analysis.web.recording import RecordedServer, Recording
 from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
@@ -21,7 +22,7 @@ from swarmsim.scenario.language.resolved import EventCondition, Expectation
 from swarmsim.scenario.language.schema import parse_counts
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.sections import expectations
-from swarmsim.text import describe_value, format_names
+from swarmsim.text import count_of, describe_value, format_names, join_and
 
 #: The keys of an `entry` condition, and their wording in a failure message.
 ENTRY_COUNTS = {"stored": "is stored on", "committed": "is committed on", "ever_stored": "has been stored on"}
@@ -106,6 +107,13 @@ def _normalize(text: str) -> str:
     return "".join(text.split())
 
 
+def _check_count(actual: int, counts: Counts, noun: str, suffix: str = "") -> str:
+    """Word a wrong count as a failed expectation is worded."""
+    wanted = f"{format_counts(counts)} {noun}{'' if format_counts(counts).split()[-1] == '1' else 's'}{suffix}"
+    seen = f"there {'was' if actual == 1 else 'were'} {actual or 'none'}"
+    return "" if in_counts(actual, counts) else f"expected {wanted}, but {seen}"
+
+
 def _check_entry(text: str, expected: Mapping[str, Counts], evidence: Evidence) -> str:
     value = _normalize(text)
     first_indexes = {}  # for each server that has the value
@@ -117,11 +125,10 @@ def _check_entry(text: str, expected: Mapping[str, Counts], evidence: Evidence) 
         "committed": sum(index <= evidence.commits.get(node, 0) for node, index in first_indexes.items()),
         "ever_stored": sum(value in values for values in evidence.ever_stored.values()),
     }
-    return "; ".join(
-        f"{text} {ENTRY_COUNTS[key]} {actual[key]} of the servers, expected {format_counts(counts)}"
-        for key, counts in expected.items()
-        if not in_counts(actual[key], counts)
-    )
+    for key, counts in expected.items():
+        if not in_counts(actual[key], counts):
+            return f"{text} {ENTRY_COUNTS[key]} {actual[key]} of the servers, instead of {format_counts(counts)}"
+    return ""
 
 
 def _check_members(counts: Counts, total: Counts, evidence: Evidence) -> str:
@@ -129,31 +136,35 @@ def _check_members(counts: Counts, total: Counts, evidence: Evidence) -> str:
     leaders = [server for server in evidence.running.values() if server.role == "leader"]
     voters = max(leaders, key=lambda server: server.term).voters if leaders else []
     actual = sum(name in evidence.running for name in voters)
-    if not in_counts(len(voters), total):
-        return f"{len(voters)} members in all, expected {format_counts(total)}"
-    return "" if in_counts(actual, counts) else f"{actual} running members, expected {format_counts(counts)}"
+    text = _check_count(len(voters), total, "member") or _check_count(actual, counts, "running member")
+    return "there is no leader, so no members can be counted" if text and not leaders else text
 
 
 def _check_image(image: str, counts: Counts, evidence: Evidence) -> str:
     history = evidence.result.history
     running = [task.last.image for task in history.tasks.by_id.values() if task.container.at(history.end)]
     actual = sum(image in (reference, reference.partition("@")[0]) for reference in running)
-    if in_counts(actual, counts):
-        return ""
-    return f"running containers of {image}: {actual}, expected {format_counts(counts)}"
+    return _check_count(actual, counts, "running container", f" of {image}")
 
 
 def _check_message_count(kind: str, counts: Counts, evidence: Evidence) -> str:
-    actual = evidence.messages[kind]
-    return "" if in_counts(actual, counts) else f"{actual} × {kind}, expected {format_counts(counts)}"
+    return _check_count(evidence.messages[kind], counts, f"{kind} message")
 
 
 def _check_event_count(expected: EventCondition, counts: Counts, evidence: Evidence) -> str:
     result = evidence.result
     events = ScenarioBinding(result.scenario, result.history).events(expected, [])
-    actual = sum(recorded.at >= evidence.since and events.matches(recorded.event) for recorded in result.trace)
-    fields = "".join(f", {key}: {value}" for key, value in expected.fields)
-    return "" if in_counts(actual, counts) else f"{actual} × {expected.event}{fields}, expected {format_counts(counts)}"
+    found = [each for each in result.trace.of(events.kind) if each.at >= evidence.since and events.matches(each.event)]
+    if in_counts(len(found), counts):
+        return ""
+    if not found:
+        return f"“{describe_kind(events.kind, dict(expected.fields))}” has not happened"
+    seen = join_and([describe(each.event, result.history.actions.get(each.seq)) for each in found], 3)
+    return (
+        seen
+        if counts[1] == 0
+        else f"{seen}, which is {count_of(len(found), 'time')} instead of {format_counts(counts)}"
+    )
 
 
 def _check_expectation(expectation: Expectation, evidence: Evidence) -> str:

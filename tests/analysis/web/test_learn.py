@@ -590,3 +590,53 @@ def test_typed_scenarios_survive_examples_links_and_reloads(started: Browser) ->
         for text in (first, second):
             s.page.get_by_role("button", name=text).click()
             expect(editor).to_have_value(text)
+
+
+def test_an_action_during_a_paused_check_happens_at_the_time_shown(started: Browser) -> None:
+    name = "11-log-repair"
+    with student(started, name, f"#lesson={name}&step=challenge", reduced_motion="no-preference") as s:
+        s.page.evaluate("page.addEventListener('time', () => page.playing && page.toggle())")
+        s.press("Check")
+        expect(s.page.locator("#lesson-next")).to_have_text("Check")
+        shown, end = s.page.evaluate("[page.time, page.model.end]")
+        assert shown < end
+
+        s.choose("s1", "Restart")
+
+        assert s.page.evaluate("page.journal.lifted.map(([at]) => at)") == [shown + 1]
+
+
+def test_a_lesson_is_passed_once_the_actions_of_the_solution_are_undone(started: Browser) -> None:
+    name = "14-membership-changes"
+    with student(started, name, f"#lesson={name}&step=challenge") as s:
+        assert not s.passes()
+        s.press("Show a solution")
+        expect(s.page.locator(".result-text")).to_contain_text("To pass the lesson")
+        while count := s.page.evaluate("page.journal.done.length"):
+            expect(s.page.locator(".result-text")).to_contain_text("To pass the lesson")
+            s.page.evaluate("index => page.change({ op: 'undo', index })", count - 1)
+
+        replace_a_server(s, True)
+
+        assert s.passes()
+        expect(s.page.locator(".steps .done")).to_have_text("★")
+
+
+@pytest.mark.parametrize(
+    ("name", "attempt", "seen"),
+    [
+        ("01-elections", elect, "m1 votes for m3 in term 2."),
+        ("04-raft-rules", None, "the check raft safety"),
+        ("05-forming-a-swarm", None, "“m1 goes down” has not happened."),
+        ("10-lost-quorum", None, "As in a real swarm, managers that are gone"),
+    ],
+)
+def test_a_wrong_attempt_is_described_in_the_words_of_the_timeline(
+    started: Browser, name: str, attempt: Callable[[Student, bool], None] | None, seen: str
+) -> None:
+    with student(started, name, f"#lesson={name}&step=challenge") as s:
+        if attempt:
+            attempt(s, False)
+        assert not s.passes()
+        expect(s.page.locator("#panel")).to_contain_text(seen)
+        assert not re.search("[`×]|no-quorum", s.page.inner_text("#panel"))

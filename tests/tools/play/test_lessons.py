@@ -139,7 +139,7 @@ def test_failed_check_names_the_observed_state_and_the_limitation(tmp_path: Path
 
     answer = room.handle({"op": "check"})
 
-    assert answer["seen"] == ["running containers of web:1: 1, expected 2"]
+    assert answer["seen"] == ["expected 2 running containers of web:1, but there was 1"]
     assert [name for name, _ in answer["limitations"]] == ["pending-task-not-retried"]
 
 

@@ -266,7 +266,7 @@ export class LivePage extends Page {
 
   go(time, seq = 0, updatesUrl = false) {
     if (time >= this.model.end) this.following = true;
-    else if (time < this.time) this.following = false;
+    else if (time < this.time || !this.playing) this.following = false;
     super.go(time, seq, updatesUrl);
   }
 

@@ -34,9 +34,17 @@ function partsOf(lesson) {
   return lesson.challenge ? [...lesson.steps, lesson.challenge] : lesson.steps;
 }
 
-/** Return the initial state of a challenge. `verdict` holds the latest check's result until the student acts again. */
+/**
+ * Return the initial state of a challenge. `verdict` holds the latest check's result until the student acts again.
+ * `solution` has the actions of “Show a solution” that are still in the run.
+ */
 function newAttempt() {
-  return { verdict: /** @type {any} */ (null), failures: 0, isChecking: false, showsSolution: false };
+  return { verdict: /** @type {any} */ (null), failures: 0, isChecking: false, solution: /** @type {string[]} */ ([]) };
+}
+
+/** Return a text that identifies each action in a run's journal. */
+function actionKeys({ done, lifted }) {
+  return [...done, ...lifted].map(([at, action]) => JSON.stringify([at, action]));
 }
 
 class Classroom {
@@ -60,7 +68,7 @@ class Classroom {
     this.menu = find("top").insertBefore(document.createElement("nav"), find("top").querySelector(".tools"));
     this.menu.id = "classroom";
     page.addEventListener("time", () => this.clampCursor());
-    page.addEventListener("action", (event) => this.onAction(/** @type {CustomEvent} */ (event).detail));
+    page.addEventListener("action", () => this.onAction());
     page.addEventListener("stop", () => this.saveProgress());
     window.addEventListener("pagehide", () => this.saveProgress());
   }
@@ -78,10 +86,14 @@ class Classroom {
     return this.progress.get(this.lesson, this.step);
   }
 
+  get showsSolution() {
+    return this.challenge.solution.length > 0;
+  }
+
   /** Save the current run's actions, unless they come from “Show a solution”. */
   saveProgress() {
     const { savedAs, lesson, page } = this;
-    if (savedAs && page.setup.place?.lesson === lesson.name && !this.challenge.showsSolution) saveRun(page, savedAs);
+    if (savedAs && page.setup.place?.lesson === lesson.name && !this.showsSolution) saveRun(page, savedAs);
   }
 
   // ---- moving between steps ----
@@ -232,9 +244,10 @@ class Classroom {
 
   // ---- the challenge ----
 
-  onAction({ op }) {
+  onAction() {
+    const remaining = actionKeys(this.page.journal);
     this.challenge.verdict = null;
-    if (op === "reset") this.challenge.showsSolution = false;
+    this.challenge.solution = this.challenge.solution.filter((key) => remaining.includes(key));
     this.saveProgress();
     this.render();
   }
@@ -252,7 +265,8 @@ class Classroom {
     if (navigationCount !== this.navigationCount) return;
     const { speed, revision } = page;
     if (response.ok && !prefersReducedMotion()) {
-      const maxPlaySeconds = challenge.showsSolution ? 10 : 3;
+      const maxPlaySeconds = this.showsSolution ? 10 : 3;
+      page.following = page.time >= response.now; // the cursor is now in the past, and an action happens there
       page.setSpeed(Math.max(speed, (response.now - page.time) / 1e6 / maxPlaySeconds));
       await page.playUntil(response.now);
       if (navigationCount !== this.navigationCount) return;
@@ -263,7 +277,7 @@ class Classroom {
     if (response.ok && revision === page.revision) {
       challenge.verdict = response;
       if (!response.passed) challenge.failures++;
-      else if (!challenge.showsSolution) this.progress.pass(this.lesson);
+      else if (!this.showsSolution) this.progress.pass(this.lesson);
     }
     this.render();
     this.scrollToResult();
@@ -275,7 +289,7 @@ class Classroom {
     const { ok, error } = await page.request({ op: "solve" });
     if (navigationCount !== this.navigationCount) return;
     if (!ok) return page.notify(error, true);
-    challenge.showsSolution = true;
+    challenge.solution = actionKeys(page.journal);
     page.go(lesson.challenge.start);
     this.scrollToPicture();
     await this.check();
@@ -388,9 +402,9 @@ class Classroom {
   }
 
   challengeBody() {
-    const { lesson, isReady } = this;
+    const { lesson, isReady, showsSolution } = this;
     const { title, text, goals: texts, hint, explanation } = lesson.challenge;
-    const { verdict, failures, isChecking, showsSolution } = this.challenge;
+    const { verdict, failures, isChecking } = this.challenge;
     const { goals, seen = [], limitations = [] } = verdict ?? {};
     const isPassed = goals?.every(Boolean);
     const goal = (description, i) => {
@@ -400,14 +414,14 @@ class Classroom {
         "li",
         null,
         h("span", { class: state, role: "img", "aria-label": label }, mark),
-        h("span", null, inlineMarkup(description), seen[i] && h("small.seen", null, `Seen: ${seen[i]}`)),
+        h("span", null, inlineMarkup(description), seen[i] && h("small.seen", null, inlineMarkup(`Seen: ${seen[i]}.`))),
       );
     };
-    const limitation = ([name, reason]) =>
-      h("p.limitation", null, "The run ended in a known limitation, ", h("code", null, name), `: ${reason}`);
+    const limitation = ([, reason]) => h("p.limitation", null, inlineMarkup(`As in a real swarm, ${reason}.`));
     const notYet = h("p", null, h("b.bad", null, "Not yet. "), "Go on, or press Start over if it is too late.");
+    const howToPass = "To pass the lesson, press Start over and take the actions yourself.";
     let outcome = [];
-    if (showsSolution) outcome = [h("p", null, h("b", null, "One solution")), blockMarkup(explanation)];
+    if (showsSolution) outcome = [h("p", null, h("b", null, "One solution. "), howToPass), blockMarkup(explanation)];
     else if (isPassed) outcome = [h("p.good", null, h("b", null, "Challenge passed")), blockMarkup(explanation)];
     else if (goals) outcome = [notYet, limitations.map(limitation)];
     const offersSolution = failures > 0 && !isPassed && !isChecking;
