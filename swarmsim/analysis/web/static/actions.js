@@ -7,6 +7,8 @@ import { actionSentence, roundedTime } from "./action_text.js";
 import { find, h, patch } from "./dom.js";
 import { affectsLink } from "./ring.js";
 
+const NO_LEADER = "Only a leader accepts values, and there is none right now.";
+
 export class Actions {
   /** @param {import("./live.js").LivePage} page */
   constructor(page) {
@@ -30,6 +32,10 @@ export class Actions {
       event.preventDefault();
       this.proposeToLeader();
     };
+    on("propose", (event) => event.detail > 1 && event.target.matches("button") && event.preventDefault()); // a double click
+    page.addEventListener("time", () => {
+      if (find("notice").textContent.startsWith(NO_LEADER) && page.model.leader.at(page.time)) page.notify("");
+    });
     // The `close` event arrives one frame late, when a menu or another dialog may already be open.
     on("dialog", () => find("menu").hidden && !find("dialog").open && this.closeMenu(true), "close");
     on("menu", (event) => this.moveFocus(event), "keydown");
@@ -253,7 +259,7 @@ export class Actions {
   proposeToLeader() {
     const { page } = this;
     const leader = page.model.leader.at(page.time);
-    page.notify(leader ? "" : "Only a leader accepts values, and there is none right now.");
+    page.notify(leader ? "" : NO_LEADER);
     if (leader) this.propose(leader);
   }
 

@@ -3,7 +3,7 @@
 // search, and the comparison with another run.
 
 import { nodeLs, serviceLs, servicePs } from "./docker.js";
-import { find, h, patch } from "./dom.js";
+import { breakable, find, h, patch } from "./dom.js";
 import { Lanes } from "./lanes.js";
 import { Model, bisectRight, formatTime } from "./model.js";
 import { Picture } from "./picture.js";
@@ -93,7 +93,7 @@ export class Details {
     const chain = model.chain(seq);
     const row = (link, i) => {
       const notes = i === 0 && timelineTexts.map((text) => h("small", null, text));
-      const description = h("span", null, h("a", { href: `#e=${link.seq}` }, link.text), notes);
+      const description = h("span", null, h("a", { href: `#e=${link.seq}` }, breakable(link.text)), notes);
       return h("li", null, h("span.when", null, formatTime(model.time(link.seq))), description);
     };
     patch(find("why"), chain.map(row));
@@ -105,7 +105,7 @@ export class Details {
   showMistakeCauses() {
     const { mistakeCauses, seq } = this.page;
     const row = ([at, text]) =>
-      h("li", null, h("span.when", null, formatTime(at)), h("a", { href: `#t=${at / 1e6}&e=${seq}` }, text));
+      h("li", null, h("span.when", null, formatTime(at)), h("a", { href: `#t=${at / 1e6}&e=${seq}` }, breakable(text)));
     patch(find("why"), mistakeCauses.map(row));
     find("why-end").textContent = "";
   }

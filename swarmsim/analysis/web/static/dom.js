@@ -34,6 +34,11 @@ export function h(selector, attributes = null, ...children) {
   };
 }
 
+/** Let a line break after `(` and `=`, so that code and values in a narrow place need not break inside a word. */
+export function breakable(text) {
+  return text.split(/(?<=[(=])/).flatMap((part, i) => (i ? [h("wbr"), part] : part));
+}
+
 /**
  * Update the children of `parent` to match `children`. Existing elements are reused, which keeps focus and scrolling.
  * @param {Element} parent

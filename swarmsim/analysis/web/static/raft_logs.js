@@ -1,7 +1,7 @@
 // @ts-check
 // The table in the Raft view that shows each server's log, and the data that results from its committed entries.
 
-import { h } from "./dom.js";
+import { breakable, h } from "./dom.js";
 import { majorities } from "./recording.js";
 import { raftRingSize, shortName } from "./ring.js";
 
@@ -127,7 +127,7 @@ export function logTable(scene, servers, leader, { indexes, hasData, hasMembers,
   const row = (server) => {
     const { name, state, lastKnown } = server;
     const data = hasData ? appliedData(recording, name, lastKnown?.commit ?? 0, time) : [];
-    const dataLines = data.map((assignment) => h("div", null, assignment));
+    const dataLines = data.map((assignment) => valueText("div", assignment));
     const compacted = indexes.filter((index) => index < (lastKnown?.first ?? 1)).length;
     const isConfigured = lastKnown?.last || lastKnown?.voters.includes(name);
     const memberLine = ({ label, names }) => h("div", null, label && h("b", null, `${label} `), names.join(" "));
@@ -206,6 +206,11 @@ function snapshotBlock({ recording, time }, { name, lastKnown }) {
   );
 }
 
+/** Draw a proposed value. A long one gets smaller type and a second line. */
+function valueText(tag, text) {
+  return text.replace(" ", "").length > 4 ? h(`${tag}.long`, null, breakable(text)) : h(tag, null, text);
+}
+
 /**
  * Draw one cell of a server's log. `model.marks` lists the places where a log lost or replaced a committed entry.
  * @param {Scene} scene
@@ -235,7 +240,7 @@ function logEntry(scene, { name, lastKnown }, index, isFirstColumn) {
     `button.entry.${termClass(scene, entry.term)}${index <= lastKnown.commit ? ".committed" : ""}`,
     { title: label, ...scene.pick({ kind: "entry", name, index }) },
     h("small", null, `T${entry.term}`),
-    h("span", { class: (content ?? "").replace(" ", "").length > 4 ? "long" : "" }, content),
+    valueText("span", content ?? ""),
     flag,
   );
 }
