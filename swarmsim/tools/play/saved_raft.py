@@ -14,23 +14,25 @@ _FOLLOWER = "one of followers"
 def by_role(timeline: Sequence[Mapping[str, Any]], played: Result) -> list[dict[str, Any]]:
     """Replace the servers in the user's actions with `leader`, an earlier fault's target, or any follower.
 
-    A follower keeps its name until the first election. An action on several followers keeps all its names.
+    A follower keeps its name until the first election. An action on several but not all followers keeps all its names.
     """
     entries, nodes = [dict(entry) for entry in timeline], played.history.nodes
     times = {action.label: action.at for action in played.history.entries.actions}
     earlier: dict[str, str] = {}  # the selector of each server that was the target of a fault
     for entry in (entry for entry in played.scenario.timeline if entry.live and entry.label in times):
         data, before = entries[entry.index], times[entry.label] - 1
-        roles = dict.fromkeys(nodes.by_name, _FOLLOWER) if any(at <= before for at in nodes.elected) else {}
-        roles = {name: role for name, role in roles.items() if nodes.by_name[name].role.at(before)}
-        roles |= earlier | {nodes.leader.at(before): "leader"}
+        leader = nodes.leader.at(before)
+        followers = {name for name, node in nodes.by_name.items() if node.role.at(before) and name != leader}
+        roles = dict.fromkeys(followers if any(at <= before for at in nodes.elected) else (), _FOLLOWER)
+        roles |= earlier | {leader: "leader"}
         picks = {key: [roles.get(name, name) for name in as_list(data[key])] for key in entry.targets if key in data}
+        picks |= {key: ["followers"] for key in picks if len(followers) > 1 and set(as_list(data[key])) == followers}
         selectors = [selector for names in picks.values() for selector in names]
         if selectors.count(_FOLLOWER) > 1:
             continue
         if entry.is_fault or any(selector in earlier.values() for selector in selectors):
             del data["live"]  # a live entry can neither refer to another entry nor be referred to
-        if len(picks.get(entry.verb, ())) == 1 and (entry.is_fault or entry.verb == "propose"):
+        if entry.verb in picks and len(as_list(data[entry.verb])) == 1 and (entry.is_fault or entry.verb == "propose"):
             target = data.setdefault("name", f"{entry.verb}-{entry.ordinal}") + ".target"
             if entry.is_fault:
                 earlier[as_list(data[entry.verb])[0]] = target

@@ -152,13 +152,15 @@ def test_a_raft_test_names_servers_by_role_and_keeps_the_order_of_its_actions() 
     act({"propose": old, "value": "lost"}, 1000)
     act({"crash": next(name for name in session.scenario.nodes if name not in (old, new))}, 1000)
     act({"propose": new, "value": "kept"}, 2_000_000)
+    act({"set_timer": "followers", "left": "200ms"}, 1000)
 
     saved = session.op_save_test({})
 
     test = keys_of(saved["file"])
-    partition, lost, crash, kept = test["timeline"]
+    partition, lost, crash, kept, timers = test["timeline"]
     targets = [partition["partition"], lost["propose"], crash["crash"], kept["propose"]]
     assert targets == ["leader", f"{partition['name']}.target", "one of followers", "leader"]
+    assert timers["set_timer"] == "followers"
     assert parse_duration(partition["at"]) + parse_duration(partition["for"]) > parse_duration(kept["at"])
     assert {"node": f"{kept['name']}.target", "committed": ["kept"]} in test["expect"]
     assert saved["remark"].startswith("It passes")
