@@ -235,7 +235,7 @@ def test_a_verdict_is_kept_for_the_same_code_and_the_same_checker(address, start
         report, stage = page.text_content("#report pre"), page.locator("#stages button").first
         page.reload()
         expect(page.locator("#status")).to_have_text("FAIL elections")
-        expect(stage.locator("small")).to_have_text("0 of 2 runs pass")
+        expect(stage.locator("small")).to_have_text("0 of 6 runs pass")  # with four directed cases
         assert page.text_content("#report pre") == report
 
         page.fill("textarea", "# changed")
