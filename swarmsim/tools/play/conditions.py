@@ -154,16 +154,18 @@ def _check_message_count(kind: str, counts: Counts, evidence: Evidence) -> str:
 def _check_event_count(expected: EventCondition, counts: Counts, evidence: Evidence) -> str:
     result = evidence.result
     events = ScenarioBinding(result.scenario, result.history).events(expected, [])
-    found = [each for each in result.trace.of(events.kind) if each.at >= evidence.since and events.matches(each.event)]
-    if in_counts(len(found), counts):
+    counted = [
+        each for each in result.trace.of(events.kind) if each.at >= evidence.since and events.matches(each.event)
+    ]
+    if in_counts(len(counted), counts):
         return ""
-    if not found:
+    if not counted:
         return f"“{describe_kind(events.kind, dict(expected.fields))}” has not happened"
-    seen = join_and([describe(each.event, result.history.actions.get(each.seq)) for each in found], 3)
+    seen = join_and([describe(each.event, result.history.actions.get(each.seq)) for each in counted], 3)
     return (
         seen
         if counts[1] == 0
-        else f"{seen}, which is {count_of(len(found), 'time')} instead of {format_counts(counts)}"
+        else f"{seen}, which is {count_of(len(counted), 'time')} instead of {format_counts(counts)}"
     )
 
 
