@@ -111,8 +111,6 @@ ALIASES = {
     "Scenario.of_words": "from_data",
     "Scenario.ways": "link_overrides",
     "Scenario.words": "data",
-    "Session.go_on": "extend",
-    "Session.words": "scenario_data",
     "Shrunk.words": "data",
     "Simulation.__init__.hear": "on_event",
     "Simulation.act.words": "action",

@@ -24,7 +24,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace
-from functools import cached_property
 from typing import Any, NamedTuple
 
 from pydantic import NonNegativeInt, TypeAdapter, ValidationError
@@ -50,7 +49,7 @@ from swarmsim.tools import judged_run
 from .viewer import MAX_ROWS, Answer, Request, Viewer, action_of, active_fault, required
 
 MINUTE: Micros = 60_000_000
-#: The minimum length of `result` if the scenario has no duration.
+#: The minimum length of a run whose scenario has no duration.
 MIN_DURATION: Micros = 2 * MINUTE
 #: `advance` works in `ADVANCE_SLICES` slices, and stops after the slice in which its new rows and events exceed
 #: `MAX_OUTPUT_PER_ADVANCE`.
@@ -178,7 +177,6 @@ class Session(Viewer):
         """Start over with another scenario."""
         self.seed = scenario.seed if seed is None else seed
         self.branches: list[SessionBranch] = []
-        vars(self).pop("_scenario_duration", None)  # clears the cached property
         self._simulate(SessionBranch(adjust_session(scenario, self.seed)))
 
     # -- branches --
@@ -420,7 +418,10 @@ class Session(Viewer):
         if has_contents(result.scenario.data):  # a stack from the page, which the file carries
             scenario = Scenario.from_data(without_secrets(result.scenario.data), self.scenario.file)
             result = run(scenario.saved_as(DOWNLOAD_NAME), self.seed)
-        return {"file": self._as_file(result), "name": DOWNLOAD_NAME, "command": result.again, "digest": result.digest}
+        # The paths are absolute, because the browser decides where the file is saved.
+        data = relocate_paths(result.scenario.data, self.scenario.file, None, same_digest=True)
+        file = as_file(data, [f"Question: {self.question}", "Played by hand."], result.stamp)
+        return {"file": file, "name": DOWNLOAD_NAME, "command": result.again, "digest": result.digest}
 
     @property
     def question(self) -> str:
@@ -434,33 +435,3 @@ class Session(Viewer):
         if saved.file == "Scenario":
             saved.file = DOWNLOAD_NAME
         return replace(result, scenario=saved)
-
-    def _as_file(self, result: Result) -> str:
-        """Format the scenario file with absolute paths, because the browser decides where it is saved."""
-        data = relocate_paths(result.scenario.data, self.scenario.file, None, same_digest=True)
-        comments = [f"Question: {self.question}", "Played by hand."]
-        return as_file(data, comments, result.stamp)
-
-    @cached_property
-    def _scenario_duration(self) -> Micros:
-        return self.scenario.duration or max(MIN_DURATION, run(self.scenario, self.seed).ended_at)
-
-    @property
-    def until(self) -> Micros:
-        """The end time of `result`: the scenario's end, but at least a minute after the last action."""
-        after_actions = self.user_actions[-1].at + MINUTE if self.user_actions else 0
-        return max(self._scenario_duration, after_actions, self.simulation.now)
-
-    @property
-    def result(self) -> Result:
-        """The result of the whole run. Reading it advances the simulation to `until`."""
-        self.simulation.advance_to(self.until)
-        return self._result()
-
-    def scenario_data(self) -> dict[str, Any]:
-        """Return the scenario of `result` as plain data."""
-        return self.result.scenario.data
-
-    def as_file(self) -> str:
-        """Return a scenario file with which `swarmsim run` reproduces `result`."""
-        return self._as_file(self.result)

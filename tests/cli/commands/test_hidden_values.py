@@ -16,6 +16,7 @@ from swarmsim.scenario.saved_failures import without_variables
 from swarmsim.tools.play.session import Session
 from swarmsim.tools.scripts.testing import ServedSwarm
 from tests.support.command import Command
+from tests.tools.play.played import played_out, saved_file
 from tests.tools.serve.clients import send
 
 MARKER = "zq7marker"
@@ -172,10 +173,10 @@ def test_a_session_of_play_has_no_hidden_value_and_the_same_digest(inputs: set[P
     session = Session(swarmsim.load("s.yml", env={"PASSWORD": MARKER}, managers=1, workers=1))
     answer = session.handle({"op": "advance", "to": 5_000_000})
 
-    Path("saved.yaml").write_text(session.as_file())
+    Path("saved.yaml").write_text(saved_file(session))
 
-    assert leaks({"answer": json.dumps(answer), "file": session.as_file()}) == []
-    assert swarmsim.run("saved.yaml").digest == session.result.digest
+    assert leaks({"answer": json.dumps(answer), "file": saved_file(session)}) == []
+    assert swarmsim.run("saved.yaml").digest == played_out(session).digest
 
 
 def test_a_saved_cluster_has_no_hidden_value(inputs: set[Path]) -> None:

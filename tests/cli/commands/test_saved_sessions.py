@@ -20,6 +20,7 @@ from swarmsim.scenario.steps.api_references import names_in
 from swarmsim.scenario.steps.daemon.rules import Daemon
 from swarmsim.tools.play.session import Session
 from tests.support.command import Command
+from tests.tools.play.played import played_out, saved_file
 from .conftest import TESTDATA
 
 SESSIONS = TESTDATA / "earlier-sessions"
@@ -273,12 +274,12 @@ def test_a_session_of_this_release_keeps_its_digest_even_if_it_is_undecided() ->
 
 def test_an_old_session_can_be_continued_and_saved_again() -> None:
     session = Session(swarmsim.load(SESSIONS / "04f7a81-only-manager.yaml"))
-    Path("again.yaml").write_text(session.as_file(), encoding="utf-8")
+    Path("again.yaml").write_text(saved_file(session), encoding="utf-8")
 
     result = swarmsim.run("again.yaml")
 
     assert result.passed
-    assert (result.digest, result.scenario.adjustments) == (session.result.digest, ())
+    assert (result.digest, result.scenario.adjustments) == (played_out(session).digest, ())
 
 
 # ---- kind and release ----

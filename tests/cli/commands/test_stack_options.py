@@ -13,6 +13,7 @@ from swarmsim.cli import app
 from swarmsim.cli.commands.option_groups import FILE_OPTIONS
 from swarmsim.errors import ScenarioError
 from tests.support.command import Command
+from tests.tools.play.played import played_out
 
 
 @pytest.mark.parametrize("name", ["run", "why", "play", "validate", "test", "survive", "explore", "shrink"])
@@ -45,7 +46,7 @@ def test_play_starts_from_the_run_that_the_options_describe(command: Command, mo
 
     code = command("play needs-tag.yml --env TAG=1 --workers left,right --crash left@10s --without debounce").code
 
-    played = sessions[0].result.scenario
+    played = played_out(sessions[0]).scenario
     assert (code, played.workers, played.without) == (0, ["left", "right"], ("debounce",))
     assert [entry.verb for entry in played.timeline] == ["crash"]
 

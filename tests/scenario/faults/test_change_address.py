@@ -18,6 +18,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.machine import SECOND
 from swarmsim.tools.play.session import EXAMPLE, Session
 from swarmsim.trace.events import ContainerFailing, ContainerRecovered, ManagerStopped, NodeChanged
+from tests.tools.play.played import played_out, saved_file
 
 Entry = dict[str, Any]
 READY, DOWN = NodeState.READY, NodeState.DOWN
@@ -209,11 +210,11 @@ def test_a_played_change_cannot_be_ended_and_is_repeated_by_the_saved_file(tmp_p
         session.end(0, 20 * SECOND)
     session.act(30 * SECOND, {"stop_engine": "w1", "for": "1s"})
     file = tmp_path / "played.yaml"
-    file.write_text(session.as_file(), encoding="utf-8")
+    file.write_text(saved_file(session), encoding="utf-8")
 
     again = swarmsim.run(file)
 
-    assert again.digest == session.result.digest
+    assert again.digest == played_out(session).digest
     assert (advice(again, 29), advice(again, 40)) == (["Restart Docker on w1"], [])
 
 

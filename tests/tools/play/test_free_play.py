@@ -12,6 +12,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.tools.play.forms import read_form
 from swarmsim.tools.play.session import RAFT, Session
 from swarmsim.trace.events import BecameCandidate, BecameLeader, HeartbeatExpired, NodeChanged, SteppedDown
+from .played import played_out
 
 S = 1_000_000
 
@@ -53,7 +54,7 @@ def test_a_cluster_that_is_not_elected_holds_its_first_election_in_the_run() -> 
     session = Session(Scenario(**RAFT).but(cluster={"raft": {"elected": False}}, duration="2s"))
     assert {(server[0], server[1], server[5]) for _, _, server in rows(session, "server")} == {("follower", 1, 1)}
 
-    result = session.result
+    result = played_out(session)
 
     assert 150_000 < min(recorded.at for recorded in result.trace.of(BecameLeader)) < S
     assert result.passed

@@ -13,6 +13,7 @@ from swarmsim.tools.play.pasted import scenario_of_text
 from swarmsim.tools.play.playground import Playground
 from swarmsim.tools.play.session import EXAMPLE
 from swarmsim.trace.events import ContainerStarted
+from .played import played_out
 from .test_protocol import S, Tab
 
 pytestmark = pytest.mark.slow
@@ -39,7 +40,7 @@ def containers(result: swarmsim.Result) -> list[int]:
 
 
 def assert_same_run(tab: Tab, shared: Any) -> None:
-    assert containers(swarmsim.run(scenario_of_text(shared["file"]))) == containers(tab.session.result) != []
+    assert containers(swarmsim.run(scenario_of_text(shared["file"]))) == containers(played_out(tab.session)) != []
 
 
 @pytest.mark.parametrize(

@@ -17,6 +17,7 @@ from swarmsim.tools.play.forms import verbs
 from swarmsim.tools.play.lessons import lesson_files
 from swarmsim.tools.play.playground import Playground
 from swarmsim.tools.play.session import EXAMPLE
+from .played import played_out
 from .test_protocol import S, Tab
 
 STACK = """\
@@ -383,7 +384,7 @@ def test_a_node_that_joins_has_the_plugins_of_the_others(nodes: Any) -> None:
 
     tab.do("act", action={"join": "w1"})
 
-    assert tab.session.result.history.services.by_name["mine_web"].running.now == 2
+    assert played_out(tab.session).history.services.by_name["mine_web"].running.now == 2
 
 
 def test_every_property_of_a_node_can_be_set_and_cleared() -> None:

@@ -10,6 +10,7 @@ import swarmsim
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.tools.play.session import EXAMPLE, Session
+from .played import played_out, saved_file
 
 S = 1_000_000
 
@@ -26,11 +27,11 @@ def test_the_saved_file_repeats_what_was_played(session: Session, tmp_path: Path
     session.act(2 * S, {"partition": "leader"})
     session.end(0, 40 * S)
     file = tmp_path / "played.yaml"
-    file.write_text(session.as_file(), encoding="utf-8")
+    file.write_text(saved_file(session), encoding="utf-8")
 
     again = swarmsim.run(file)
 
-    assert again.digest == session.result.digest
+    assert again.digest == played_out(session).digest
     assert [entry.verb for entry in again.scenario.timeline] == ["partition"]
     assert again.history.nodes.leader.at(30 * S) != "m1"
 
@@ -46,31 +47,25 @@ def test_acting_in_the_past_drops_later_actions(session: Session) -> None:
 
 def test_invalid_action_changes_nothing(session: Session) -> None:
     session.act(10 * S, {"drain": "w1"})
-    before = session.result.digest
+    before = played_out(session).digest
 
     with pytest.raises(SwarmsimError, match="unknown node `w9`"):
         session.act(20 * S, {"crash": "w9"})
 
-    assert session.result.digest == before
+    assert played_out(session).digest == before
     assert len(session.user_actions) == 1
 
 
 def test_undoing_a_fault_restores_the_original_run(session: Session) -> None:
-    before = session.result.digest
+    before = played_out(session).digest
     session.act(10 * S, {"crash": "w1"})
-    assert session.result.digest != before
+    assert played_out(session).digest != before
 
     session.undo(0)
 
-    assert session.result.digest == before
+    assert played_out(session).digest == before
     with pytest.raises(SwarmsimError, match="undone already"):
         session.undo(0)
-
-
-def test_session_is_extended_after_an_action_at_its_end(session: Session) -> None:
-    session.act(session.until, {"crash": "w1"})
-
-    assert session.result.ended_at == session.until == 3 * 60 * S
 
 
 def test_a_stack_file_can_be_played_and_saved(tmp_path: Path) -> None:
@@ -79,9 +74,9 @@ def test_a_stack_file_can_be_played_and_saved(tmp_path: Path) -> None:
     session = Session(RunSpec(str(stack)).load())
     session.act(10_000_000, {"crash": "w1", "for": "5s"})
     saved = tmp_path / "saved.yaml"
-    saved.write_text(session.as_file(), encoding="utf-8")
+    saved.write_text(saved_file(session), encoding="utf-8")
 
-    assert swarmsim.run(str(saved)).digest == session.result.digest
+    assert swarmsim.run(str(saved)).digest == played_out(session).digest
 
 
 @pytest.mark.parametrize("request_", [{"op": "step"}, {"op": "act", "action": {"scale": "web", "replicas": 1}}])
