@@ -7,7 +7,9 @@ import re
 import shlex
 import sys
 import textwrap
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import Any, NamedTuple
 
 #: Characters that a terminal interprets or that XML forbids. Newlines and tabs are allowed.
@@ -209,13 +211,26 @@ def verdict_word(code: int) -> str:
 _MINUTE, _HOUR, _DAY = 60_000_000, 3_600_000_000, 86_400_000_000  # in microseconds
 
 
+_SHOWS_MILLISECONDS = ContextVar("shows_milliseconds", default=False)
+
+
+@contextmanager
+def milliseconds(are_shown: bool) -> Iterator[None]:
+    """Let `format_seconds` keep the milliseconds in this block. An election can be over in a tenth of a second."""
+    token = _SHOWS_MILLISECONDS.set(are_shown)
+    try:
+        yield
+    finally:
+        _SHOWS_MILLISECONDS.reset(token)
+
+
 def format_seconds(us: int) -> str:
     """Format a time on the clock, such as `20 ms`, `11.1 s` or, from an hour up, `3 d 2 h 11.1 s`."""
     if us >= _HOUR:
         return format_exact(round(us, -5))
     if 0 < us < 50_000:
         return f"{max(1, round(us / 1000))} ms"
-    return f"{us / 1e6:.1f} s"
+    return f"{us / 1e6:.{3 if _SHOWS_MILLISECONDS.get() and round(us, -3) % 100_000 else 1}f} s"
 
 
 def format_timestamp(us: int, unit: str = "") -> str:

@@ -57,6 +57,6 @@ def _are_all_faults(missed: Sequence[Unused], scenario: Scenario) -> bool:
 
 
 def _unknown(name: str, headline: str, reason: str, line: int = 0) -> Verdict:
-    explanation = Explanation(f"{headline}: {reason}")
+    explanation = Explanation(f"{headline}: {reason}", brief=headline)
     seen = explanation.headline if name == TimelineCheck.name else f"not tested: {reason}"
     return Verdict(name, UNKNOWN, seen, line, explanation=explanation, is_untested=True)

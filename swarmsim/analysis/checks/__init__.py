@@ -43,6 +43,7 @@ from typing import Any, Protocol
 
 from swarmsim.api.values import Micros
 from swarmsim.scenario.language.properties import CHECK_NAMES, check_of
+from swarmsim.text import milliseconds
 from swarmsim.trace.recorder import Recorded, Trace
 from ..history import History
 from .applications import Applications, FailingContainers
@@ -111,7 +112,8 @@ def judge(
     if history is None:
         history = History(trace)
     binding = ScenarioBinding(scenario, history)
-    verdicts = _verdicts(binding.expectations(), binding.entries(), history, limits, finished)
+    with milliseconds(history.is_raft_only):
+        verdicts = _verdicts(binding.expectations(), binding.entries(), history, limits, finished)
     if scenario.by_invariants and not scenario.keeps_standard_checks:  # an application's failure is not the swarm's
         return [verdict for verdict in verdicts if verdict.name != Applications.name]
     return verdicts

@@ -1,40 +1,37 @@
 """Concludes a run with its answer and its impact, for the last line of a report, for `test` and for a figure.
 
-The last line should stay under 200 characters, so a long answer is cut. Its verdict's own line has it in full.
+The answer to a FAIL or an UNKNOWN is the sentence of the first such verdict. The states that need an operator follow
+it, and then the worst two kinds of impact (`impact.Kind`). Both leave out what the answer states.
 
-The answer to a FAIL or an UNKNOWN is the sentence of the first such verdict. The impact names the worst two kinds
-(`impact.Kind`) that the answer does not state. The line also names a service that clients could not reach, and a PASS
-names any update that was rolled back or paused.
+The last line stays under 200 characters. The impact gives way first, from its end, and then the answer gets its
+brief form. If that is still too long, it loses words from its middle, as it ends with what was seen.
 """
 
 from __future__ import annotations
 
-import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from textwrap import shorten
 from typing import NamedTuple
 
 from swarmsim.blocks import one_line
-from swarmsim.text import last_line, strip_error, with_short_digests
+from swarmsim.scenario.language.properties import PROPERTIES
+from swarmsim.text import count_of, last_line, strip_error, with_short_digests
 from ..history.long_runs import is_long
+from .convergence.slots import NO_LEADER, OUTDATED, TOO_MANY
 from .harms import HarmKind
-from .impact import Impact, Kind, describe_impact
+from .impact import Impact, Kind, describe_impact, describe_needs, lasting_states
 from .result import RunResult
 from .uptime_summary import describe_lowest
-from .verdict import HARM, PASS, UNKNOWN, Verdict
+from .verdict import FAIL, HARM, PASS, UNKNOWN, Verdict
 
-MAX_LINE, MIN_ANSWER = 199, 80
-#: The impact that the sentence of an expectation states, if that expectation is about the whole run.
+MAX_LINE, MIN_ANSWER = 199, 40
+#: The impact that the sentence of a violation states, by the violation's kind.
 _STATED_BY = {
-    "starts_without_data": Kind.DATA,
-    "running": Kind.MISSING,
-    "completed": Kind.MISSING,
-    "lost": Kind.REQUESTS,
-    "restored_within": Kind.FEWER,
-}
-#: The same for the first violation of the check *harm*.
-_STATED_HARM = {
-    HarmKind.NO_DATA: Kind.DATA,
-    **dict.fromkeys((HarmKind.REPLICAS, HarmKind.CRASH_LOOP, HarmKind.COMPLETIONS), Kind.MISSING),
+    NO_LEADER: Kind.LEADERLESS,
+    HarmKind.NO_COMMIT.value: Kind.LEADERLESS,
+    HarmKind.NO_DATA.value: Kind.DATA,
+    HarmKind.UNREACHABLE.value: Kind.UNREACHABLE,
+    **{harm.value: Kind.MISSING for harm in (HarmKind.REPLICAS, HarmKind.CRASH_LOOP, HarmKind.COMPLETIONS)},
 }
 _ALL_PASSED = {0: "the built-in checks passed", 2: "both expectations were met"}
 
@@ -44,52 +41,99 @@ class Conclusion(NamedTuple):
     more: int = 0  # the further verdicts that have an explanation of their own
     impact: tuple[Impact, ...] = ()
     uptime: str = ""  # of a long run
+    needs: tuple[str, ...] = ()  # the states that need an operator, the worst first
+    brief: str = ""  # see `Explanation.brief`
+    more_noun: str = "failure"
 
     def text(self, width: int = MAX_LINE) -> str:
-        """Return the answer and the impact. The answer ends at the last of its clauses that fits into the width."""
-        facts = filter(None, [self.uptime, *map(str, self.impact)])
-        rest = (f", and {self.more} more" if self.more else "") + "".join(f" · {fact}" for fact in facts)
-        answer, room = one_line(self.answer), max(MIN_ANSWER, width - len(rest))
-        if len(answer) > room:
-            ends = [match.start() for match in re.finditer(r"[;:.,] | \(", answer[:room])]
-            end = max(ends, default=0)
-            answer = f"{answer[: end if end > room // 2 else room - 2]} …"
-        return answer + one_line(rest)
+        """Return the answer, and as much of the rest as fits into the width."""
+        more = f", and {count_of(self.more, f'more {self.more_noun}')}" if self.more else ""
+        parts = [more, *(f" · {fact}" for fact in self.needs)]
+        for impact in self.impact:
+            parts += [f" · {impact.service} {impact.fact}", impact.others]
+        if self.uptime:  # only lost data and replicas that stay away matter more
+            lasting = sum(impact.kind <= Kind.MISSING for impact in self.impact)
+            parts.insert(1 + len(self.needs) + 2 * lasting, f" · {self.uptime}")
+        kept = 1 + len(self.needs)
+        for answer in map(one_line, (self.answer, self.brief or self.answer)):
+            for count in range(len(parts), kept - 1, -1):
+                if len(text := answer + "".join(parts[:count])) <= width:
+                    return text
+        while kept and len("".join(parts[:kept])) > width - min(len(answer), MIN_ANSWER):
+            kept -= 1
+        rest = "".join(parts[:kept])
+        return _without_middle(answer, width - len(rest)) + rest
 
     def line(self, start: str, *facts: str, code: int) -> str:
         """Return a command's last line, which begins with `start`."""
         width = MAX_LINE - len(last_line(start, *facts, code=code))
+        if facts and width < MIN_ANSWER:
+            return self.line(start, *facts[:-1], code=code)
         return last_line(start + self.text(width), *facts, code=code)
 
 
+def _without_middle(text: str, width: int) -> str:
+    if len(text) <= width:
+        return text
+    start = shorten(text, max(2, width // 2), placeholder=" …", break_on_hyphens=False)
+    return f"{start} {text[len(start) - width :].split(' ', 1)[-1]}"[:width]
+
+
 def conclude(result: RunResult) -> Conclusion:
-    history, expectations, more = result.history, expectations_of(result), 0
-    verdict = expectations[0] if len(expectations) == 1 else None
+    history, verdict = result.history, answering_pass(result)
     if result.state != PASS:
         from .explanations import explain_all
 
         (verdict, explanation), *others = explain_all(verdicts_to_explain(result), history)
-        answer, more = explanation.headline, sum(not other.points_to for _, other in others)
+        states = [other.state for other, its in others if not its.points_to]
+        states += [verdict.state] * len(verdict.details) if verdict.name == HARM and verdict.violations else []
+        noun = "problem" if UNKNOWN in states else "failure"
+        conclusion = Conclusion(explanation.headline, len(states), brief=explanation.brief, more_noun=noun)
     elif verdict is not None:
-        answer = describe_pass(verdict)
+        conclusion = Conclusion(describe_pass(verdict))
+    elif not (count := len(_without_waivers(result))) and expectations_of(result):
+        conclusion = Conclusion("the built-in checks that are not waived passed")
     else:
-        answer = _ALL_PASSED.get(len(expectations), f"all {len(expectations)} expectations were met")
-    stated = [
-        (_STATED_BY[e.property], e.target)
-        for e in result.scenario.expect
-        if verdict is not None and e.text == verdict.name and verdict.state is not UNKNOWN
-        if e.property in _STATED_BY and not (e.after or e.from_ or e.until or e.nodes or e.per)
-    ]
-    if verdict is not None and verdict.name == HARM and verdict.violations:
-        first, more = verdict.violations[0], more + len(verdict.details)
-        stated += [(kind, first.service) for harm, kind in _STATED_HARM.items() if harm.value == first.kind]
-    uptime = describe_lowest(history) if is_long(history) else ""
-    return Conclusion(with_short_digests(strip_error(answer)), more, tuple(describe_impact(history, stated)), uptime)
+        conclusion = Conclusion(_ALL_PASSED.get(count, f"all {count} expectations were met"))
+    stated = [] if verdict is None else list(_stated_by(verdict, result))
+    return conclusion._replace(
+        answer=with_short_digests(strip_error(conclusion.answer)),
+        impact=tuple(describe_impact(history, stated)),
+        uptime=describe_lowest(history) if is_long(history) else "",
+        needs=tuple(describe_needs(history, stated)),
+    )
+
+
+def _stated_by(verdict: Verdict, result: RunResult) -> Iterator[tuple[Kind, str]]:
+    """Yield each kind of impact that the verdict's sentence states, with its service."""
+    for e in (e for e in result.scenario.expect if e.text == verdict.name and e.subject in PROPERTIES):
+        if verdict.state is not UNKNOWN and (name := PROPERTIES[e.subject][e.property].states):
+            impact = Kind[name], e.target if e.subject == "service" else ""
+            since = lasting_states(result.history).get(impact)
+            has_seen_it = since is not None and verdict.state is FAIL and (verdict.at or 0) >= since
+            if has_seen_it or not (e.after or e.within or e.from_ or e.until or e.nodes or e.per):
+                yield impact
+    for first in () if verdict.passed else verdict.violations[:1]:
+        if first.kind in _STATED_BY:
+            yield _STATED_BY[first.kind], first.service
+        elif first.kind in (OUTDATED, TOO_MANY) and first.facts["update"]:
+            yield Kind.PAUSED, first.service
 
 
 def expectations_of(result: RunResult) -> list[Verdict]:
     texts = {expectation.text for expectation in result.scenario.expect}
     return [verdict for verdict in result.verdicts if verdict.name in texts]
+
+
+def _without_waivers(result: RunResult) -> list[Verdict]:
+    waivers = {e.text for e in result.scenario.expect if e.waived}
+    return [verdict for verdict in expectations_of(result) if verdict.name not in waivers]
+
+
+def answering_pass(result: RunResult) -> Verdict | None:
+    """Return the only expectation of a run that passed. The last line has its sentence."""
+    expectations = _without_waivers(result)
+    return expectations[0] if result.state == PASS and len(expectations) == 1 else None
 
 
 def verdicts_to_explain(result: RunResult) -> Sequence[Verdict]:

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from swarmsim.text import count_of
+from swarmsim.text import count_of, milliseconds
 from ..history import History, View
 from ..history.downtime import MIN_UPTIME
 from .convergence.problems import shared_reasons
@@ -37,7 +37,8 @@ def explain_all(verdicts: Sequence[Verdict], history: History) -> list[tuple[Ver
     by_origin: dict[str, tuple[Verdict, Explanation]] = {}  # by their first cause
     unexplained = (verdict for verdict in verdicts if not verdict.passed and not verdict.is_cut_short)
     for verdict in sorted(unexplained, key=lambda v: (v.name == STRICT, v.state is UNKNOWN)):
-        explanation = _explain(verdict, history, by_service)
+        with milliseconds(history.is_raft_only):
+            explanation = _explain(verdict, history, by_service)
         if explanation.causes:
             first, earlier = by_origin.setdefault(explanation.causes[0], (verdict, explanation))
             own = [cause for cause in explanation.causes if cause not in earlier.causes]
@@ -57,19 +58,22 @@ def _refer_to(verdict: Verdict) -> str:
 def _explain(verdict: Verdict, history: History, explained: Mapping[str, Verdict]) -> Explanation:
     """Explain one verdict. A check leaves out its problems with the services that other verdicts have `explained`."""
     if verdict.explanation is None and verdict.state is UNKNOWN:
-        return Explanation(f"`{verdict.name}` could not be decided: {verdict.seen}", verdict.details)
+        brief = f"`{verdict.name}` could not be decided"
+        return Explanation(f"{brief}: {verdict.seen}", verdict.details, brief=brief)
     if verdict.explanation is not None and not verdict.always:
         return verdict.explanation
     new = [problem for problem in verdict.violations if not problem.service or problem.service not in explained]
     if verdict.explanation is None:
         headline, facts = f"{verdict.name}: {verdict.seen}", list(verdict.details)
+        brief = verdict.seen
     else:
         reasons = shared_reasons(new)
         headline, facts = ": ".join([verdict.explanation.headline, *reasons[:1]]), reasons[1:]
+        brief = reasons[0] if reasons and verdict.state is not UNKNOWN else verdict.explanation.headline
     if verdict.violations and not new:
         other = explained[verdict.violations[0].service]
         return Explanation(headline, (_refer_to(other),), points_to=other.name)
-    shown = Explanation(headline, tuple(facts), tuple(_causes(verdict, new, history))).shortened()
+    shown = Explanation(headline, tuple(facts), tuple(_causes(verdict, new, history)), brief=brief).shortened()
     if more := len(facts) - len(shown.facts):
         return shown._replace(remarks=(f"`--all` lists {count_of(more, 'more problem')}.",))
     return shown

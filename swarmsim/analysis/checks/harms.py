@@ -44,7 +44,13 @@ class Harm(NamedTuple):
     lowest: int = 0  # the fewest replicas or completions that an expectation must allow
     rests_on_nodes: bool = False  # other nodes might have avoided it
     doubt: str = ""  # a clause that says why the run cannot decide it
+    reason: str = ""  # follows the fact after a colon
+    advice: str = ""  # a sentence without a full stop
+
+    @property
+    def headline(self) -> str:
+        return ", ".join(filter(None, [f"{self.fact}: {self.reason}" if self.reason else self.fact, self.doubt]))
 
     @property
     def text(self) -> str:
-        return f"{self.fact}, {self.doubt}" if self.doubt else self.fact
+        return f"{self.headline}. {self.advice}" if self.advice else self.headline

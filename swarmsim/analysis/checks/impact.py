@@ -1,7 +1,10 @@
 """Says what happened to the services in a run, whether or not its file asked (docs/running.md#the-last-line).
 
 From the worst to the least, the kinds are: a start without data that matters, replicas or a job's completions that are
-missing at the end, time with no replica serving, lost requests, and time with fewer replicas.
+missing at the end, time that clients could not reach a service, time with no replica serving, lost requests, and time
+with fewer replicas. A service's outage is told once, as the longer of its times unreachable and down.
+
+No leader, a paused update and a job that keeps failing are listed apart, because they need an operator.
 """
 
 from __future__ import annotations
@@ -11,22 +14,28 @@ from enum import IntEnum, auto
 from typing import NamedTuple
 
 from swarmsim.api.grouping import group_by
+from swarmsim.api.states import UPDATE_PAUSED, TaskState
+from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_length, format_rough, join_and
 from ..history import History, View
 from ..history.downtime import time_at_lowest
 from ..history.endings import Ending, work_at_end
 from ..history.long_runs import is_long
 from ..history.requests import losses_by_service
-from ..history.step_function import Period
+from ..history.step_function import Period, period_at
 
 MAX_KINDS = 2
+_JOB_ENDINGS = (TaskState.COMPLETE, TaskState.FAILED, TaskState.REJECTED)
 
 
 class Kind(IntEnum):
     """The kinds of impact, from the worst to the least."""
 
+    LEADERLESS = auto()
+    PAUSED = auto()
     DATA = auto()
     MISSING = auto()
+    UNREACHABLE = auto()
     DOWN = auto()
     REQUESTS = auto()
     FEWER = auto()
@@ -37,14 +46,16 @@ class Impact(NamedTuple):
     size: int  # compares impacts of one kind: a count, or microseconds
     service: str
     fact: str  # completes the service's name, as in `ends with 1 of 2 replicas`
+    others: str = ""  # a clause that names the other services with this kind of impact
 
     def __str__(self) -> str:
-        return f"{self.service} {self.fact}"
+        return f"{self.service} {self.fact}{self.others}"
 
 
 _OF_OTHERS = {
     Kind.DATA: "started without data",
     Kind.MISSING: "fell short",
+    Kind.UNREACHABLE: "{were} unreachable",
     Kind.DOWN: "{were} down",
     Kind.REQUESTS: "lost some",
     Kind.FEWER: "lacked replicas",
@@ -70,11 +81,16 @@ def _outages(history: History) -> Iterator[Impact]:
         work = work_at_end(history, name)
         if work.ending is Ending.FINISHED:
             continue
-        if periods := [period for period in downtime.down_periods if not _is_first_start(history, name, period)]:
+        kind, periods = Kind.DOWN, [p for p in downtime.down_periods if not _is_first_start(history, name, p)]
+        if history.is_longer_unreachable(name):
+            seen = history.unreachable[name]
+            if format_time(seen.total_down) != format_time(downtime.total_down):
+                kind, periods = Kind.UNREACHABLE, list(seen.down_periods)
+        if periods:
             total = sum(period.length for period in periods)
             length = format_time(total)
             time = f"{len(periods)} times, for {length} in all" if len(periods) > 1 else f"for {length}"
-            yield Impact(Kind.DOWN, total, name, f"was down {time}")
+            yield Impact(kind, total, name, f"was {kind.name.lower()} {time}")
         elif downtime.outages and not work.is_short:
             worst = min(downtime.outages, key=lambda outage: (outage.lowest, -outage.length))
             count, total = f"{worst.lowest}/{worst.desired}", downtime.total_degraded
@@ -98,7 +114,7 @@ def _is_first_start(history: History, name: str, down: Period) -> bool:
 
 
 def describe_impact(history: History, stated: Container[tuple[Kind, str]] = ()) -> list[Impact]:
-    """Return the worst impact of each of the worst two kinds. Its fact also names the other services of that kind.
+    """Return the worst impact of each of the worst two kinds. It also names the other services of that kind.
 
     `stated` has the kinds that are left out, each with its service.
     """
@@ -109,5 +125,31 @@ def describe_impact(history: History, stated: Container[tuple[Kind, str]] = ()) 
     for worst, *others in list(group_by(impacts, lambda impact: impact.kind).values())[:MAX_KINDS]:
         verb = _OF_OTHERS[worst.kind].format(were="were" if len(others) > 1 else "was")
         rest = f", and {join_and([other.service for other in others], 2)} {verb} too" if others else ""
-        described.append(worst._replace(fact=worst.fact + rest))
+        described.append(worst._replace(others=rest))
     return described
+
+
+def lasting_states(history: History) -> dict[tuple[Kind, str], Micros]:
+    """Return since when the swarm has had no leader, and each update has been paused, if that lasts to the end."""
+    period = period_at(history.without_leader, history.end)
+    states = {(Kind.LEADERLESS, ""): period.since} if period else {}
+    for name, service in history.services.by_name.items():
+        if service.update.now in UPDATE_PAUSED and not service.removed:
+            states[Kind.PAUSED, name] = service.update.times[-1]
+    return states
+
+
+def describe_needs(history: History, stated: Container[tuple[Kind, str]] = ()) -> Iterator[str]:
+    """Yield the states at the end that need an operator, except those that are `stated`."""
+    states = [state for state in lasting_states(history) if state not in stated]
+    if (Kind.LEADERLESS, "") in states:
+        yield "no leader at the end"
+    if paused := [name for kind, name in states if kind is Kind.PAUSED]:
+        yield f"the update of {join_and(paused, 2)} is paused"
+    for name, job in history.services.by_name.items():
+        if job.is_job and job.event and not job.removed and work_at_end(history, name).ending is Ending.RUNS:
+            tasks = [t for id in job.tasks if (t := history.tasks.by_id[id].last).iteration == job.event.iteration]
+            failed = [task.now is not TaskState.COMPLETE for task in tasks if task.now in _JOB_ENDINGS]
+            if failed[-2:] == [True, True]:
+                needed = len({task.name for task in tasks}) if job.mode == "global-job" else job.event.completions
+                yield f"{name} keeps failing, with {job.completed.now} of {count_of(needed, 'completion')}"

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from swarmsim.api.states import UPDATE_PAUSED, UpdateState
+from swarmsim.api.states import UpdateState
 from swarmsim.text import count_of, join_and
+from .impact import Kind, lasting_states
 from .outcome import Outcome
 from .result import RunResult
 
 CAVEAT, ROLLBACK, PAUSE, WARNING = "a caveat", "a rolled-back update", "a paused update", "a warning"
+LEADERLESS = "no leader"
 _ROLLED_BACK = (UpdateState.ROLLBACK_STARTED, UpdateState.ROLLBACK_COMPLETED)
 
 
@@ -22,8 +24,11 @@ def find_reservations(result: RunResult) -> dict[str, str]:
     services, short_name = result.history.services.by_name.items(), result.scenario.stack.short_name
     if names := [short_name(name) for name, s in services if any(state in _ROLLED_BACK for state in s.update.values)]:
         texts[ROLLBACK] = f"the update of {join_and(names)} rolled back"
-    if names := [short_name(name) for name, s in services if s.update.now in UPDATE_PAUSED and not s.removed]:
+    states = lasting_states(result.history)
+    if names := [short_name(name) for kind, name in states if kind is Kind.PAUSED]:
         texts[PAUSE] = f"the update of {join_and(names)} paused"
+    if (Kind.LEADERLESS, "") in states:
+        texts[LEADERLESS] = "no leader at the end"
     return texts | warnings
 
 

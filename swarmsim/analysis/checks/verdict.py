@@ -79,6 +79,7 @@ class Explanation(NamedTuple):
     points_to: str = ""  # for a check that adds nothing to another verdict's explanation: the name of that verdict
     held_until: Micros | None = None  # if the condition was met by its deadline: when it stopped holding
     surplus: Recorded | None = None  # for a count of the trace's events: the first one too many
+    brief: str = ""  # the part of the headline that matters most, for a last line that has no room for all of it
 
     @property
     def sentences(self) -> tuple[str, ...]:

@@ -33,7 +33,11 @@ class Unsuitability(StrEnum):
 
 
 _BY_AVAILABILITY = {Availability.DRAIN: Unsuitability.DRAINED, Availability.PAUSE: Unsuitability.PAUSED}
-_CAPACITY_FILTERS = ("resources", "host_port", "max_replicas")
+_CAPACITY_FILTERS = {  # each value completes "the node is ..."
+    "resources": "full",
+    "host_port": "already using the host port",
+    "max_replicas": "at the limit of `max_replicas_per_node`",
+}
 
 
 class UnsuitableNode(NamedTuple):
@@ -41,6 +45,7 @@ class UnsuitableNode(NamedTuple):
     state: Unsuitability
     #: The write that made the node unsuitable. None if it is full, or could not have taken the task anyway.
     since: Recorded | None
+    rejected_by: str = ""  # the scheduler's filter, if the node object alone does not decide it
 
 
 def why_unavailable(node: NodeChanged) -> Unsuitability | None:
@@ -72,7 +77,7 @@ def unsuitable_nodes(history: History, service: str, status: Status, at: Micros)
             results.append(node._replace(since=None) if name in refused else node)
         elif rejected_by not in ("", "ready"):
             state = Unsuitability.FULL if rejected_by in _CAPACITY_FILTERS else Unsuitability.EXCLUDED
-            results.append(UnsuitableNode(name, state, None))
+            results.append(UnsuitableNode(name, state, None, rejected_by))
     return results
 
 
@@ -141,7 +146,7 @@ def _states_over_time(
 
 def describe_unsuitable(nodes: list[UnsuitableNode]) -> str:
     """Return a text such as `m1 is drained, w1 is down, w2 and w3 are full`."""
-    names_by_state = group_pairs((node.state, node.name) for node in nodes)
+    names_by_state = group_pairs((_CAPACITY_FILTERS.get(node.rejected_by, node.state), node.name) for node in nodes)
     parts = (
         f"{join_and(names)} {'is' if len(names) == 1 else 'are'} {state}" for state, names in names_by_state.items()
     )

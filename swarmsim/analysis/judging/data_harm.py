@@ -46,8 +46,8 @@ def _refused_starts(result: FinishedRun) -> Iterator[Harm]:
     for start in (start for start in result.trace.of(ContainerStarted) if start.event.task in specs):
         name, container = start.event.service, specs[start.event.task]
         if flaw := refused_start(container, previous.get(name)):
-            fact = f"{name} {flaw.effect}: {flaw.reason}. {capitalize_first(flaw.advice)}"
-            yield Harm(HarmKind.NO_START, name, fact, start.at, (Cause.NO_START,))
+            harm = Harm(HarmKind.NO_START, name, f"{name} {flaw.effect}", start.at, (Cause.NO_START,))
+            yield harm._replace(reason=flaw.reason, advice=capitalize_first(flaw.advice))
         previous[name] = container
 
 
@@ -57,9 +57,9 @@ def _starts_without_data(result: FinishedRun) -> list[Harm]:
         if certain := [risk for risk in risks if risk.is_certain]:
             name = start.event.service
             reason = result.history.data.describe_at(name, start.at) or certain[0].reason
-            fact = f"{name} started without its data: {reason}"
+            fact = f"{name} started without its data"
             harm = Harm(HarmKind.NO_DATA, name, fact, start.at, (Cause.EMPTY_VOLUME,), "starts_without_data: 0..")
-            harms.append(harm._replace(rests_on_nodes=all(risk.kind.is_about_nodes for risk in certain)))
+            harms.append(harm._replace(reason=reason, rests_on_nodes=all(risk.kind.is_about_nodes for risk in certain)))
     return sorted(harms, key=lambda harm: harm.rests_on_nodes)
 
 
@@ -91,8 +91,8 @@ def _separate_databases(result: FinishedRun, version: Scenario, name: str) -> It
     for cause, flaw in database_copies(facts):
         if not flaw.doubt or (facts.replicas is None and facts.option_for_nodes):
             needs_nodes = facts.replicas is None or (cause is Cause.SPLIT_DATA and bool(facts.data_mounts))
-            fact = f"{name} {flaw.effect}: {flaw.reason}"
-            yield Harm(HarmKind(cause.value), name, fact, at, (cause,), rests_on_nodes=needs_nodes)
+            fact = f"{name} {flaw.effect}"
+            yield Harm(HarmKind(cause.value), name, fact, at, (cause,), rests_on_nodes=needs_nodes, reason=flaw.reason)
 
 
 def _separate_volumes(result: FinishedRun, facts: ServiceFacts) -> Iterator[Harm]:

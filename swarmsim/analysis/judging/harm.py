@@ -32,7 +32,9 @@ def harm_verdicts(result: FinishedRun, others: Sequence[Verdict]) -> list[Verdic
     harms = certain or harms
     first, *more = (harm.text for harm in harms)
     facts = tuple(f"{text}." for text in more)
-    explanation = Explanation(first, facts, remarks=_how_to_accept(harms, result))
+    worst, advice = harms[0], [f"{harms[0].advice}."] if harms[0].advice else []
+    remarks = (*advice, *_how_to_accept(harms, result))
+    explanation = Explanation(worst.headline, facts, remarks=remarks, brief=worst._replace(reason="").headline)
     violations = tuple(
         violation(harm.kind.value, "{text}", text=harm.text, service=harm.service, at=harm.at) for harm in certain
     )

@@ -160,5 +160,5 @@ def _skipped_by_proxy(result: FinishedRun) -> Iterator[Harm]:
         from swarmsim.scenario.workload.unrouted import missing_route
 
         if (flaw := missing_route(spec, specs)) and not flaw.doubt:
-            fact = f"{spec.name} {flaw.effect}: {flaw.reason}. {capitalize_first(flaw.advice)}"
-            yield Harm(HarmKind.UNREACHABLE, spec.name, fact, result.history.end, (Cause.NO_ROUTE,))
+            harm = Harm(HarmKind.UNREACHABLE, spec.name, f"{spec.name} {flaw.effect}", result.history.end)
+            yield harm._replace(causes=(Cause.NO_ROUTE,), reason=flaw.reason, advice=capitalize_first(flaw.advice))

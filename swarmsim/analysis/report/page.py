@@ -28,7 +28,7 @@ from swarmsim.text import (
 from ..checks.conclusion import conclude
 from ..checks.harms import HarmKind
 from ..checks.outcome import Outcome
-from ..checks.reservations import find_reservations
+from ..checks.reservations import LEADERLESS, PAUSE, find_reservations
 from ..checks.result import RunResult
 from ..checks.verdict import HARM
 from ..history import History
@@ -38,7 +38,7 @@ from ..history.long_runs import is_long
 from .columns import fill_lines, page_width, wrap_each
 from .requests import request_lines
 from .stopped_managers import describe_full_disk_risk, stopped_managers
-from .unreachable import describe_unreachable, time_unreachable, unreachable_services
+from .unreachable import describe_unreachable, unreachable_services
 
 if TYPE_CHECKING:
     from .lost_data import MissingData
@@ -423,13 +423,12 @@ def footer_lines(
 def _reservations(result: RunResult) -> list[str]:
     """Return what the last line adds to the answer and the impact."""
     history = result.history
-    texts = [f"{name} {time_unreachable(history, name)}" for name in unreachable_services(history)[:1]]
-    texts = texts or [f"{name} partly unreachable" for name in list(describe_unreachable(history))[:1]]
-    if any(kind is HarmKind.UNREACHABLE for kind, _ in _reported_harm(result)):
-        texts = []
+    partly = [] if unreachable_services(history) else list(describe_unreachable(history))
+    texts = [f"{name} partly unreachable" for name in partly[:1]]
     if history.clients and not any(client.sent for client in history.clients):
         texts.append("no requests sent")
-    others = [*find_reservations(result).values(), *describe_stand_ins(result.scenario)]
+    others = [text for kind, text in find_reservations(result).items() if kind not in (PAUSE, LEADERLESS)]
+    others += describe_stand_ins(result.scenario)
     return [*texts, f"with {join_and(others, 5)}"] if others else texts
 
 

@@ -26,6 +26,7 @@ from ..history.outage_causes import Blocker, hangs_on_storage, outage_causes
 from ..history.reasons import ON_A_LOST_NODE, Reason
 from ..history.settings import restart_limit, stop_first_setting
 from ..history.step_function import Period
+from ..history.unsuitable import Unsuitability, unsuitable_nodes
 from .time_spent import last_probe_interval
 
 #: These parts do not last a fixed time, but until something else happens.
@@ -91,7 +92,7 @@ def _settings(result: RunResult, name: str, outage: ServiceOutage, phase: Phase)
             is_covered = blocker.decision and spec and blocker.length < spec.restart_delay + MIN_UPTIME
             if not (is_covered and outage.is_over):
                 if outage.is_over:
-                    yield from _fault_length(result, blocker, phase)
+                    yield from _fault_length(result, name, blocker, phase)
                 yield from _placement(result, name, blocker)
     elif phase.reason is Reason.RESTART_DELAY:
         if isinstance(event, RestartScheduled) and spec and event.delay == spec.restart_delay:  # not a component's
@@ -106,8 +107,14 @@ def _settings(result: RunResult, name: str, outage: ServiceOutage, phase: Phase)
         yield from _health(result, name, container, phase)
 
 
-def _fault_length(result: RunResult, blocker: Blocker, phase: Phase) -> Iterator[str]:
-    """Yield the length of the fault whose end let the recovery go on."""
+def _fault_length(result: RunResult, name: str, blocker: Blocker, phase: Phase) -> Iterator[str]:
+    """Yield the length of the fault whose end let the recovery go on, or else the drain or pause that outlasted it."""
+    near_end = blocker.period.until - 1 - min(MIN_UPTIME, blocker.length // 2)
+    nodes = [node for node in unsuitable_nodes(result.history, name, blocker.status, near_end) if node.since]
+    if nodes and all(node.state in (Unsuitability.DRAINED, Unsuitability.PAUSED) for node in nodes):
+        entries = ((node.name, node.since and result.history.entry_behind(node.since.seq)) for node in nodes)
+        yield from (f"{entry.verb}: {node}" for node, entry in entries if entry and entry.label)
+        return
     ended = (e for e in blocker.entries if e.ended_at is not None and blocker.period.since < e.ended_at <= phase.until)
     last = max(ended, key=lambda entry: entry.ended_at or 0, default=None)
     if last is None or not isinstance(last.event, FaultStarted) or not last.event.duration or result.scenario.has_rates:

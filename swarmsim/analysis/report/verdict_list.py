@@ -6,7 +6,7 @@ Without `--all`, up to eight verdicts get a line each.
 from __future__ import annotations
 
 from swarmsim.text import count_of
-from ..checks.conclusion import describe_pass, expectations_of
+from ..checks.conclusion import answering_pass, describe_pass, expectations_of
 from ..checks.result import RunResult
 from ..checks.verdict import PASS, Verdict
 from .columns import page_width
@@ -21,13 +21,12 @@ def verdict_list(result: RunResult, quiet: bool = False, has_times: bool = False
     for failure in [] if result.state == PASS else failures_to_print(result, has_times):
         headline = verdict_block(failure.verdict, [failure.explanation.headline], width=page_width())
         blocks[id(failure.verdict)] = failure.lines(page_width()) if len(blocks) < MAX_EXPLAINED else headline
-    expectations = expectations_of(result)
-    is_answer = result.state == PASS and len(expectations) == 1  # the last line has its sentence
+    expectations, answer = expectations_of(result), answering_pass(result)
     for verdict in sorted(result.verdicts, key=lambda verdict: not verdict.caveat):
         if not (verdict.passed or verdict.is_cut_short):
             continue
         is_controller = result.restarts is not None and verdict.name == result.command_verdict.name
-        is_usual = is_controller or verdict.violates or (verdict in expectations and not is_answer)
+        is_usual = is_controller or verdict.violates or (verdict in expectations and verdict is not answer)
         if verdict.caveat or (is_controller and result.restarts) or (is_usual and not quiet):
             blocks[id(verdict)] = verdict_block(verdict, pass_texts(verdict), width=page_width())
     shown = list(blocks)[:MAX_VERDICTS]

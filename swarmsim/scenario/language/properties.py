@@ -67,6 +67,7 @@ class PropertyRow(NamedTuple):
     noun: str = ""  # what it counts, in the singular; `{state}` is the expectation's `state`, `{s}` the plural's s
     value_type: str = "counts"  # a key of `_VALUE_FIELDS` in schema.py
     needs: Need = Need.NOTHING
+    states: str = ""  # the name of the `impact.Kind` that its verdict states, so that the last line does not repeat it
 
 
 _SERVICE_PROPERTIES = {
@@ -75,6 +76,7 @@ _SERVICE_PROPERTIES = {
         "The containers that really run. `docker service ls` can differ, because it also counts the tasks of a dead "
         "node.",
         noun="running container",
+        states="MISSING",
     ),
     "serving": PropertyRow(
         PropertyKind.SERVING_TASKS,
@@ -96,21 +98,25 @@ _SERVICE_PROPERTIES = {
         PropertyKind.TASK_COUNT,
         "The tasks of a job's current iteration that became COMPLETE, even if they were deleted later.",
         noun="completed task",
+        states="MISSING",
     ),
     "lost": PropertyRow(
         PropertyKind.LOST_REQUESTS,
         "Counts the requests to the service that were not served, in the whole run.",
         noun="lost request",
+        states="REQUESTS",
     ),
     "starts_without_data": PropertyRow(
         PropertyKind.STARTS_WITHOUT_DATA,
         "Counts the containers that started without the data of their predecessor, for example on another node.",
         noun="start{s} without data",
+        states="DATA",
     ),
     "update": PropertyRow(
         PropertyKind.UPDATE_STATE,
         "The state of its rolling update. A removed service keeps its last state.",
         value_type="update state",
+        states="PAUSED",
     ),
     "image": PropertyRow(PropertyKind.SPEC_FIELD, "The image in its spec, not in its tasks.", value_type="image"),
     "labels": PropertyRow(PropertyKind.SPEC_FIELD, "Some of its `deploy.labels`.", value_type="service labels"),
@@ -118,6 +124,7 @@ _SERVICE_PROPERTIES = {
         PropertyKind.RECOVERY_TIME,
         "Every outage of the service ends within this time of its beginning.",
         value_type="duration",
+        states="FEWER",
         needs=Need.ROUTES,
     ),
     "reachable_within": PropertyRow(
@@ -191,7 +198,7 @@ _NODE_PROPERTIES = {
     ),
 }
 _LEADER_PROPERTIES = {
-    "": PropertyRow(PropertyKind.LEADER, value_type="nodes"),
+    "": PropertyRow(PropertyKind.LEADER, value_type="nodes", states="LEADERLESS"),
     "restored_within": PropertyRow(
         PropertyKind.RECOVERY_TIME,
         "With `leader: any`, every period without a leader that can commit ends within this time.",

@@ -73,6 +73,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from itertools import groupby
 
+from swarmsim.analysis.checks.conclusion import MAX_LINE
 from swarmsim.analysis.checks.outcome import OutcomeTally
 from swarmsim.api.grouping import group_pairs
 from swarmsim.runner.batch.record import EXIT_FAILED, worst_state
@@ -101,20 +102,23 @@ def summary(reports: list[FileReport], seconds: float, code: int, idle: Sequence
         "SKIPPED": "skipped",
     }
     by_state = group_pairs((report.state, report) for report in reports)
-    parts = []
+    parts, totals = [], []
     for state in filter(by_state.__contains__, labels):
         reservations = Counter(kind for report in by_state[state] for kind in report.reservations)
         counts = ", ".join(f"{count} with {kind}" for kind, count in reservations.items())
-        parts.append(f"{len(by_state[state])} {labels[state]}" + (f" ({counts})" if counts else ""))
+        totals.append(f"{len(by_state[state])} {labels[state]}")
+        parts.append(totals[-1] + (f" ({counts})" if counts else ""))
     runs = sum(record.state not in ("ERROR", "SKIPPED") for r in reports for record in r.runs)
     runs += sum(record.crash_points.runs for r in reports for record in r.runs if record.crash_points is not None)
     parts += [f"{join_and(idle)} never acted"] if idle else []
     worst = worst_state(record for report in reports for record in report.runs)
     is_unknown = worst == "UNKNOWN" or (code == EXIT_FAILED and worst != "FAIL")
-    verdict = f"{'UNKNOWN' if is_unknown else verdict_word(code)}: {', '.join(parts)}"
+    word = "UNKNOWN" if is_unknown else verdict_word(code)
+    verdict = f"{word}: {', '.join(parts)}"
     took = f"{count_of(runs, 'run')} in {seconds:.1f} s"
     failed = (run for report in reports for run in report.runs if run.state == ("UNKNOWN" if is_unknown else "FAIL"))
     if (first := next(failed, None)) and first.conclusion:
+        verdict = verdict if len(verdict) <= MAX_LINE // 3 else f"{word}: {', '.join(totals)}"  # the answer needs room
         return first.conclusion.line(f"{verdict} · ", took, code=code)
     return last_line(verdict, took, code=code)
 

@@ -317,7 +317,7 @@ def exiting(run: str, code: int = 1) -> dict[str, Any]:
 def test_a_run_without_duration_lasts_until_containers_with_a_run_time_have_exited(run: str) -> None:
     verdict = first_verdict([], running(3, "30s", "0s"), services=exiting(run))
 
-    assert verdict.state == "FAIL" and "but that held only from" in verdict.seen
+    assert verdict.state == "FAIL" and " held " in verdict.explanation.headline
     assert "reached_within" not in verdict.seen
 
 

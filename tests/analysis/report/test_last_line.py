@@ -7,16 +7,20 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from hypothesis import Phase, given, settings
+from hypothesis import strategies as st
 
 import swarmsim
 from swarmsim.analysis.checks.cause import Cause, Removal, WrittenEntry
 from swarmsim.analysis.checks.conclusion import Conclusion, conclude
 from swarmsim.analysis.checks.heading import make_heading
-from swarmsim.analysis.checks.impact import Kind
+from swarmsim.analysis.checks.impact import Impact, Kind
 from swarmsim.analysis.report.failures import find_failures
 from swarmsim.analysis.report.page import report_lines
 from swarmsim.analysis.report.tested_causes import summarize_cause
+from swarmsim.scenario.language.properties import PROPERTIES
 from tests.support.command import Command
+from tests.support.nightly import size
 
 Keys = dict[str, Any]
 ON_W1 = {"placement": {"constraints": ["node.hostname == w1"]}}
@@ -82,18 +86,20 @@ def test_the_answer_is_the_first_failure_and_counts_the_others() -> None:
 
     lines = lines_of(result)
 
-    assert lines[-1].startswith(f"FAIL: {result.verdicts[1].explanation.headline}, and 1 more · web was down for ")
+    assert lines[-1].startswith(
+        f"FAIL: {result.verdicts[1].explanation.headline}, and 1 more failure · web was down for "
+    )
     assert [line[:4] for line in lines[:-1] if line.startswith(("PASS", "FAIL"))] == ["PASS", "FAIL", "FAIL"]
     assert make_heading(result).reasons[0] in lines[-1]
 
 
 @pytest.mark.parametrize("answer", ["word " * 80, "x" * 400, "a clause, " * 40, "two\nlines " * 40])
-def test_a_long_answer_is_cut_to_one_line_of_under_200_characters(answer: str) -> None:
-    line = Conclusion(answer, more=2).line("FAIL: ", "with 2 warnings", code=1)
+def test_an_answer_that_cannot_fit_keeps_what_was_seen(answer: str) -> None:
+    line = Conclusion(f"{answer} but it had 1", more=2).line("FAIL: ", "with 2 warnings", code=1)
 
-    assert 100 < len(line) < 200
+    assert len(line) < 200
     assert line.splitlines() == [line]
-    assert line.endswith("…, and 2 more · with 2 warnings · exit 1")
+    assert line.endswith("but it had 1, and 2 more failures · with 2 warnings · exit 1")
 
 
 def test_a_check_that_only_points_to_a_failure_has_no_block_but_stays_in_the_json() -> None:
@@ -177,3 +183,131 @@ def test_a_first_start_that_had_to_wait_is_time_down() -> None:
         Kind.MISSING,
         Kind.DOWN,
     ]
+
+
+def test_every_impact_that_a_property_states_exists() -> None:
+    assert {row.states for rows in PROPERTIES.values() for row in rows.values()} <= {"", *Kind.__members__}
+
+
+def test_the_least_impact_gives_way_first_and_the_reason_last() -> None:
+    impact = (Impact(Kind.DOWN, 1, "db", "was down", ", and more"), Impact(Kind.FEWER, 1, "web", "was at 1/2"))
+    conclusion = Conclusion("it failed: a long reason", impact=impact, needs=("no leader",), brief="it failed")
+
+    assert list(dict.fromkeys(map(conclusion.text, range(90, 20, -1)))) == [
+        "it failed: a long reason · no leader · db was down, and more · web was at 1/2",
+        "it failed: a long reason · no leader · db was down, and more",
+        "it failed: a long reason · no leader · db was down",
+        "it failed: a long reason · no leader",
+        "it failed · no leader · db was down",
+        "it failed · no leader",
+    ]
+
+
+WAIVER = {"convergence": "waived"}
+BROKEN_UPDATE = {"at": "30s", "update": "web", "image": "web:2", "x-sim": {"run": "1s", "exit": 1}}
+
+
+@pytest.mark.parametrize(
+    ("crash", "expect", "needs"),
+    [
+        ({}, [WAIVER], 1),
+        ({}, [WAIVER, {"leader": "any", "at": "5s"}], 1),
+        ({}, [{"service": "web", "running": 0}], 1),
+        ({}, [], 0),  # the answer says it
+        ({}, [{"leader": "any", "within": "20s", "after": "crash"}], 0),
+        ({"for": "20s"}, [WAIVER], 0),
+    ],
+)
+def test_a_swarm_that_ends_without_a_leader_is_named_once(crash: Keys, expect: list[Keys], needs: int) -> None:
+    result = run({"web": WEB}, {"at": "10s", "crash": "m1"} | crash, expect=expect)
+
+    assert len(conclude(result).needs) == lines_of(result)[-1].count("no leader") == needs
+
+
+@pytest.mark.parametrize(
+    "expect",
+    [
+        [],
+        [WAIVER],
+        [{"service": "web", "running": 0}],
+        [{"service": "web", "update": "completed", "within": "1m", "after": "update"}],
+    ],
+)
+def test_a_paused_update_is_named_once(expect: list[Keys]) -> None:
+    web = WEB | {"deploy": {"replicas": 2, "update_config": {"delay": "5s"}, "restart_policy": {"max_attempts": 1}}}
+
+    line = lines_of(run({"web": web}, BROKEN_UPDATE, expect=expect))[-1]
+
+    assert line.count("is paused") + line.count("`paused`") == 1
+
+
+@pytest.mark.parametrize(("code", "needs"), [(1, ("job keeps failing, with 0 of 2 completions",)), (0, ())])
+def test_a_job_that_keeps_failing_is_named(code: int, needs: tuple[str, ...]) -> None:
+    deploy = {"mode": "replicated-job", "replicas": 2, "restart_policy": {"condition": "on-failure"}}
+
+    assert (
+        conclude(run({"job": {"image": "job:1", "x-sim": {"run": "2s", "exit": code}, "deploy": deploy}})).needs
+        == needs
+    )
+
+
+@pytest.mark.parametrize(
+    ("count", "answer"), [(0, "that are not waived"), (1, "m1 was the leader"), (2, "both expectations")]
+)
+def test_a_waiver_is_not_an_expectation_that_was_met(count: int, answer: str) -> None:
+    result = run({"web": WEB}, CRASH, expect=[WAIVER, {"leader": "any"}, {"leader_changes": 0}][: count + 1])
+
+    assert answer in conclude(result).answer
+    assert sum("waives" in line for line in lines_of(result)) == 1
+
+
+def test_the_advice_on_a_harm_is_not_part_of_the_answer() -> None:
+    result = run({"db": {"image": "postgres:18", "volumes": ["data:/var/lib/postgresql/data"]}})
+
+    advice = result.verdicts[-1].explanation.remarks[0].rstrip(".")
+    assert advice in result.verdicts[-1].seen
+    assert advice[:15] not in lines_of(result)[-1]
+    assert "…" not in lines_of(result)[-1]
+
+
+@st.composite
+def scenarios(draw: st.DrawFn, is_long: bool) -> Keys:
+    names = draw(st.lists(st.text("abcxyz", min_size=10, max_size=12), min_size=3, max_size=3, unique=True))
+    services = dict(zip(names, draw(st.permutations([WEB, PINNED, DB, FRAGILE])), strict=False))
+    name = names[0]
+    entries: list[Keys] = [
+        {"at": "10s", "crash": "w1", "for": "40s"},
+        {"at": "10s", "crash": "m1"},
+        {"at": "10s", "drain": "w1"},
+        {"at": "10s", "partition": "w1", "for": "40s"},
+        {"at": "10s", "update": name, "image": "web:2", "x-sim": {"exit": 1, "run": "1s"}},
+    ]
+    expectations = [
+        WAIVER,
+        {"service": name, "running": 3, "nodes": "workers", "from": "steady"},
+        {"service": names[1], "restored_within": "5s"},
+        {"service": names[2], "uptime": "99.999%"},
+        {"leader": "any"},
+    ]
+    if is_long:
+        entries = [{"crash": "workers", "mtbf": "120d", "mttr": "2h"}, {"kill": name, "mtbf": "200d"}]
+    timeline = draw(st.lists(st.sampled_from(entries), min_size=1, max_size=2, unique_by=str))
+    expect = draw(st.lists(st.sampled_from(expectations), max_size=3, unique_by=str))
+    return keys_of(services, *timeline, expect=expect) | ({"duration": "365d"} if is_long else {})
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_long", [False, True])
+def test_no_last_line_reaches_200_characters_or_loses_words(is_long: bool, command: Command) -> None:
+    @settings(max_examples=size(6, 100), derandomize=True, deadline=None, phases=[Phase.generate])
+    @given(scenarios(is_long))
+    def check(keys: Keys) -> None:
+        Path("generated.yaml").write_text(json.dumps(keys), encoding="utf-8")
+        of_run = lines_of(swarmsim.run("generated.yaml"))[-1]
+
+        assert len(of_run) < 200
+        assert "…" not in of_run
+        if not is_long:  # `test` repeats a failed run many times to find its cause
+            assert len(command("test generated.yaml --seeds 1 --jobs 1").out.splitlines()[-1]) < 200
+
+    check()

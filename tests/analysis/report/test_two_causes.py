@@ -94,7 +94,8 @@ def test_a_plain_crash_has_no_further_cause_in_its_verdict() -> None:
 def test_each_unsuitable_node_is_named_with_its_state(entries: list[Data], deploy: Data, state: str) -> None:
     result = run([*entries, CRASH], deploy={"replicas": 4} | deploy)
 
-    text = f"no node was suitable: m1 is drained, w1 is down, w2 is {state}"
+    words = "at the limit" if "max_replicas_per_node" in deploy.get("placement", {}) else state
+    text = f"no node was suitable: m1 is drained, w1 is down, w2 is {words}"
     [blocked, *_] = causes(result, "recovery-blocked")
     assert text in result.verdicts[0].seen
     assert text in why(result, "web", 50)

@@ -62,6 +62,10 @@ def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wordi
     failure = _choose_failure(e, q, spans, at, history.end)
     span, period = failure.span, failure.period
     outcome = texts.describe_value(failure.value)
+    if e.within is None and not e.at_end and type(value := failure.value) is int:
+        counts = {count for _, _, count in q.steps.spans(period.since, min(e.until or FOREVER, history.end + 1))}
+        opposite = [n for n in counts if not q.is_met(n) and any(map(q.is_met, range(*sorted((n, value)))))]
+        outcome += f", and later {max(opposite, key=lambda n: abs(n - value))}" if opposite else ""
     causes, time = texts.causes(span.since, failure.at), _describe_period(e, failure, history.end)
     # The causes have their own times, so the period is given only if the headline leaves it open.
     needs_time = not causes or (not e.at_end if e.within is None else span.until is not None)
@@ -70,7 +74,10 @@ def explain_level(e: BoundExpectation, answer: Answer, q: Quantity, texts: Wordi
     facts, remarks = [f"{time}."] if needs_time else [], []
     held_until = None
     if e.within is not None and (held := _temporary_success(q, spans, failure, answer.failed_at)):
-        outcome = f"that held only from {format_seconds(held.since)} to {format_seconds(span.since)}; then {outcome}"
+        verb = "held only"
+        if any(earlier.is_met and earlier.since < held.since for earlier in spans):
+            verb = "last held" if span.until is None else "held"
+        outcome = f"that {verb} from {format_seconds(held.since)} to {format_seconds(span.since)}; then {outcome}"
         held_until = span.since if held.since <= answer.failed_at else None
         # Containers that run only briefly are a real problem, but some states always pass.
         if (q.includes is None and span.until is None) or e.expected in (SUSPECT, "candidate"):

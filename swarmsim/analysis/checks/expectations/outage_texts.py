@@ -282,15 +282,20 @@ def _explain_unsuitable(history: History, service: str, phase: Blocker) -> Itera
     if constraint := explain_for_service(history, service, phase.at):
         yield f"{service} cannot be placed: {constraint}"
     elif phase.decision and phase.decision.lacks:
-        yield from explain_shortage(history, service, phase.decision, phase.at)
+        full = [node.name for node in phase.unsuitable if node.rejected_by == "resources"]
+        yield from explain_shortage(history, service, phase.decision, phase.at, join_and(full))
     elif phase.status.detail and any(
         node.state in (Unsuitability.FULL, Unsuitability.EXCLUDED) for node in phase.unsuitable
     ):
         yield f'Docker says "{phase.status.detail}"'
 
 
-def explain_shortage(history: History, service: str, decision: TaskNotPlaced, at: Micros) -> Iterator[str]:
-    """Name each resource that the task lacks, and how much of it all pending tasks lack at that time."""
+def explain_shortage(
+    history: History, service: str, decision: TaskNotPlaced, at: Micros, full: str = ""
+) -> Iterator[str]:
+    """Name each resource that the task lacks on the `full` nodes, and how much of it all pending tasks lack then."""
+    has_room = any(name in ("host_port", "max_replicas", "volumes") for name, _, _ in decision.refusals)
+    where = f" on {full or 'the full nodes'}" if has_room else " on one node"
     statuses = (
         (task.service, task.status.at(at))
         for task in history.replicas.tasks.values()
@@ -300,7 +305,8 @@ def explain_shortage(history: History, service: str, decision: TaskNotPlaced, at
     for resource, reserved, free in decision.lacks:
         needs = [(name, amount) for name, e in pending for kind, amount, _ in e.lacks if kind == resource]
         text = f"a task of {service} reserves {_format_amount(resource, reserved)}"
-        text += f", but at most {_format_amount(resource, free)} is free on one node" if free else ", but none is free"
+        text += f", but at most {_format_amount(resource, free)} is free" if free else ", but none is free"
+        text += where if free or has_room else ""
         if len(needs) > 1:
             total = _format_amount(resource, sum(amount for _, amount in needs))
             text += f" ({len(needs)} tasks of {join_and(sorted(name for name, _ in needs))} need {total} in all)"
