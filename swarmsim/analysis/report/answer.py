@@ -6,6 +6,7 @@ Nothing is worded here. The other parts, such as a verdict that passed, follow f
 from __future__ import annotations
 
 from collections.abc import Sequence
+from pathlib import Path
 from typing import NamedTuple
 
 from swarmsim.blocks import Excerpt
@@ -55,7 +56,8 @@ def answer_from_verdicts(verdicts: Sequence[Verdict], history: History) -> Answe
 
 def _explained(failures: Sequence[Failure], verdicts: Sequence[Verdict]) -> tuple[Explained, ...]:
     positions = {id(verdict): position for position, verdict in enumerate(verdicts)}
-    return tuple(
-        Explained(positions[id(f.verdict)], (f.explanation.headline, *f.explanation.sentences), f.excerpts)
-        for f in failures
-    )
+    blocks = []
+    for verdict, explanation, excerpts, *_ in failures:
+        quoted = tuple(e._replace(file=Path(e.file).name) for e in excerpts)  # a page does not depend on its folder
+        blocks.append(Explained(positions[id(verdict)], (explanation.headline, *explanation.sentences), quoted))
+    return tuple(blocks)

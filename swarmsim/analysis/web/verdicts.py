@@ -36,7 +36,7 @@ def first_screen_html(saved: SavedResult, answer: Answer, history: History) -> s
     for block in blocks[:MAX_FAILURES]:
         verdict, (headline, *sentences) = saved.verdicts[block.position], block.texts
         link = "" if verdict.passed else failure_link(verdict, saved, history)
-        title = f'<b class="bad">{verdict.state}</b> <b>{_linked(headline, link)}</b>.'
+        title = f'<b class="bad">{verdict.state}</b> <b>{_linked(headline.removesuffix("."), link)}</b>.'
         is_stated = block is blocks[0] and headline in answer.last_line
         body = "".join(_linked(text) + (" " if text.endswith(".") else "<br>") for text in sentences)
         paragraphs.append(body if is_stated else f"{title} {body}")

@@ -183,6 +183,13 @@ def test_the_page_is_the_same_in_a_narrow_terminal(monkeypatch):
     assert page(result) == usual
 
 
+def test_a_quoted_expectation_does_not_name_its_folder():
+    scenario = swarmsim.load("one-vote")
+    scenario.switch([], ["one-vote"])
+
+    assert "<code>one-vote.yaml:" in page(swarmsim.run(scenario))
+
+
 def with_result(result, **changes):
     *lines, last = trace_lines(result)
     record = json.loads(last)
