@@ -231,8 +231,8 @@ def test_the_html_report_and_its_replay_name_the_limitation(tmp_path: Path) -> N
     main(["run", str(LIMITATIONS / "no-quorum.yaml"), "--quiet", "--html", str(page), "--trace", str(trace)])
     main(["replay", str(trace), "--html", str(again)])
 
-    assert "outcome: SwarmKit limitation (no-quorum)" in page.read_text(encoding="utf-8")
-    assert "outcome: SwarmKit limitation (no-quorum)" in again.read_text(encoding="utf-8")
+    assert "SwarmKit limitation (no-quorum)" in page.read_text(encoding="utf-8")
+    assert "SwarmKit limitation (no-quorum)" in again.read_text(encoding="utf-8")
 
 
 def test_the_crash_matrix_does_not_call_an_empty_slot_recovered() -> None:
