@@ -69,7 +69,9 @@ def _explain(verdict: Verdict, history: History, explained: Mapping[str, Verdict
     else:
         reasons = shared_reasons(new)
         headline, facts = ": ".join([verdict.explanation.headline, *reasons[:1]]), reasons[1:]
-        brief = reasons[0] if reasons and verdict.state is not UNKNOWN else verdict.explanation.headline
+        brief = verdict.explanation.headline
+        if reasons and verdict.state is not UNKNOWN:
+            brief = reasons[0].partition("; ")[0]  # what was seen, without its explanation or advice
     if verdict.violations and not new:
         other = explained[verdict.violations[0].service]
         return Explanation(headline, (_refer_to(other),), points_to=other.name)

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import sys
+from html import unescape
 from pathlib import Path
 
 import pytest
@@ -41,7 +43,7 @@ def test_run_shows_the_cause_in_every_report(command: Command) -> None:
     assert ran.out.count(BRIEF) == 1
     assert QUOTED not in ran.out
     assert passes_without("a.json") == [[["partition"]]]
-    assert f"<code>{CULPRIT}</code>" in Path("a.html").read_text(encoding="utf-8")
+    assert BRIEF in unescape(re.sub("<[^>]+>", "", Path("a.html").read_text(encoding="utf-8")))
     assert BRIEF in Path("a.xml").read_text(encoding="utf-8")
 
 
