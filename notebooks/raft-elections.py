@@ -257,8 +257,9 @@ draw_split_votes()
 # The vertical lines are the published means.
 
 # %%
+from statistics import fmean
+
 from swarmsim.tools.experiments import wan
-from swarmsim.tools.sweep.distributions import mean
 
 experiment = EXPERIMENTS["V2"]
 samples = experiment.samples(RUNS)
@@ -273,7 +274,7 @@ def draw_wan():
             if p.different == different:
                 colour, style = (BLUE, GREEN, VERMILLION)[p.failed], ("-", "--", "-.")[p.failed]
                 simulated = [e.took / 1000 for e in samples[p.name]]
-                label = f"{p.failed} failed: {mean(simulated):.0f}/{p.mean} ms"
+                label = f"{p.failed} failed: {fmean(simulated):.0f}/{p.mean} ms"
                 plot_distribution(axes, simulated, colour, linestyle=style, label=label)
                 axes.axvline(p.mean, color=colour, linestyle=style, linewidth=0.8)
         use_percent_axis(axes, "cumulative percent" if not different else "")

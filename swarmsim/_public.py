@@ -38,7 +38,7 @@ NAMES = {
     "swarmsim.tools.play.session": "Session RAFT",
     "swarmsim.tools.play.viewer": "Viewer",
     "swarmsim.tools.suite.crash_point_report": "CrashPoints PointGroup",
-    "swarmsim.tools.sweep.distributions": "deviation_of_share mean quantile",
+    "swarmsim.tools.sweep.distributions": "deviation_of_share quantile",
     "swarmsim.trace.recorder": "Recorded Trace",
 }
 
@@ -151,5 +151,4 @@ DESCRIPTIONS = {
     "split_votes.CELLS": "The configurations that are compared with the formula.",
     "wan.PUBLISHED": "The published curves.",
     "session.RAFT": "The scenario keys of a Raft-only cluster with five servers.",
-    "distributions.mean": "Return the arithmetic mean.",
 }

@@ -111,6 +111,20 @@ def encoding_of(start: bytes) -> str:
     return "utf-16" if start.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8-sig"
 
 
+class UndecodableText(ValueError):
+    def __init__(self, error: UnicodeDecodeError) -> None:
+        super().__init__(f"not {'UTF-8' if error.encoding == 'utf-8' else 'valid UTF-16'} text; save it as UTF-8")
+        self.line = error.object[: error.start].decode(error.encoding).count("\n") + 1
+
+
+def decode_text(data: bytes, errors: str = "strict") -> str:
+    """Return the text of a user's file, without its byte order mark. Raise `UndecodableText` if `errors` is strict."""
+    try:
+        return data.decode(encoding_of(data), errors)
+    except UnicodeDecodeError as error:
+        raise UndecodableText(error) from None
+
+
 #: The kinds of files that swarmsim writes, other than scenarios, with their descriptions for error messages.
 OUTPUT_KINDS = {
     "trace": "a trace written by --trace",

@@ -290,6 +290,7 @@ def test_an_empty_archive_is_not_called_damaged(content):
         ({"kim.zip": encrypted(zipped({"raft.py": RIGHT}))}, "encrypted"),
         ({"kim.zip": zipped({"raft.py": "#" * (2 << 20)})}, "limit of 1 MiB"),
         ({"kim.tgz": tarred({"raft.py": RIGHT, "zeros": bytes(5 << 20)}, "gz")}, "limit of 4 MiB"),
+        ({"kim.tgz": tarred({"raft.py": RIGHT, "n" * (5 << 20): ""}, "gz")}, "limit of 4 MiB"),  # all in a header
         ({"kim.zip": zipped({f"{number}.txt": "" for number in range(11)})}, "limit of 10 files"),
         ({"kim.zip": zipped({"b.zip": zipped({"c.zip": zipped({"raft.py": RIGHT})})})}, "inside two other archives"),
     ],

@@ -28,7 +28,7 @@ from typing import Any, NamedTuple
 from swarmsim.advice.findings.protections import CONSTRAINTS, ORDER, PARALLELISM, Settings, lost_protections
 from swarmsim.api.grouping import group_pairs
 from swarmsim.errors import InputError
-from swarmsim.files import encoding_of, read_bytes
+from swarmsim.files import UndecodableText, decode_text, read_bytes
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureCase, FailureGroup, Placement, kind_of
@@ -183,8 +183,7 @@ def _repeat(report: Report, surveyor: Surveyor, kinds: Collection[str], seed: in
 def read_baseline(path: str) -> Baseline | None:
     """Read a baseline, or return None if the file is missing or empty."""
     try:
-        data = read_bytes(path)
-        text = data.decode(encoding_of(data)).lstrip("\ufeff")
+        text = decode_text(read_bytes(path)).lstrip("\ufeff")
         if not text.strip():
             return None
         report = json.loads(text)
@@ -214,6 +213,8 @@ def read_baseline(path: str) -> Baseline | None:
         return None
     except OSError as error:
         raise InputError(f"{path}: cannot be read: {error.strerror}") from None
+    except UndecodableText as error:
+        raise InputError(f"{path}:{error.line}: {error}, or name another file") from None
     except json.JSONDecodeError as error:
         problem = f"{path}:{error.lineno}: invalid JSON: {error.msg}"
     except (ValueError, LookupError, TypeError, AttributeError, RecursionError):

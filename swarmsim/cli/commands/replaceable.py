@@ -16,6 +16,7 @@ from contextlib import suppress
 
 from swarmsim.files import (
     OUTPUT_KINDS,
+    decode_text,
     decompressed_start,
     encoding_of,
     is_yaml,
@@ -122,7 +123,7 @@ def reason_to_keep(path: str, kind: str, measures: Collection[str] = ()) -> str 
     if kind == "trace" and path.lower().endswith(".gz"):
         data = decompressed_start(data, _MAX_BYTES)
     encoding = encoding_of(data)
-    text = data.decode(encoding, "replace").lstrip()
+    text = decode_text(data, "replace").lstrip()
     is_complete = len(data) < _MAX_BYTES
     existing = _detect_kind(text, is_complete)
     if existing == kind == "log" and encoding == "utf-16":

@@ -12,7 +12,15 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from swarmsim.errors import Problem, ScenarioError
-from swarmsim.files import MAX_SOURCE_BYTES, FileTooLarge, encoding_of, note_input, read_bytes
+from swarmsim.files import (
+    MAX_SOURCE_BYTES,
+    FileTooLarge,
+    UndecodableText,
+    decode_text,
+    encoding_of,
+    note_input,
+    read_bytes,
+)
 
 #: The hint for a missing side file.
 MISSING_FILE_HINT = "check the path, or treat missing files as empty with --stand-in or stack: {stand_in: true}"
@@ -67,16 +75,17 @@ def shell_variables(file: str) -> dict[str, tuple[str, str]]:
     As in a shell, `export` and the quotes around a value are removed.
     """
     try:
-        data = read_side_file(Path(file))
-        data = data.decode("utf-16").encode() if encoding_of(data) == "utf-16" else data
+        data = decode_text(read_side_file(Path(file))).encode()
         if broken := re.search(rb"(?m)^(.*?)\r+[^\r\n]", data):  # a carriage return that no line feed follows
             text = "the line ends with a carriage return instead of a line feed"
             line = data.count(b"\n", 0, broken.start()) + 1
             raise ScenarioError([Problem(file, line, f"{text}; save the file with LF line endings")])
-        data = re.sub(rb"(?m)^[ \t]*export[ \t]+", b"", data.removeprefix(BOM_UTF8))
+        data = re.sub(rb"(?m)^[ \t]*export[ \t]+", b"", data)
         return {name: (_unquoted(value), f"{file}:{line}") for line, name, value in _variables(data, {})}
     except FileTooLarge as error:
         raise ScenarioError([Problem(file, 0, str(error.strerror))]) from None
+    except UndecodableText as error:
+        raise ScenarioError([Problem(file, error.line, str(error))]) from None
     except (ValueError, OSError) as error:
         raise ScenarioError([Problem(file, 0, f"{error}; write lines such as TAG=1.4")]) from None
 

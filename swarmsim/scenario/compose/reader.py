@@ -42,8 +42,9 @@ from swarmsim.errors import Problem, ScenarioError
 from swarmsim.files import (
     MAX_SOURCE_BYTES,
     OUTPUT_KINDS,
+    UndecodableText,
+    decode_text,
     decompressed_start,
-    encoding_of,
     note_input,
     output_kind,
     read_start,
@@ -491,7 +492,6 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
         fail("no such file; check the path")
     except (OSError, ValueError) as error:
         fail(f"cannot be read ({getattr(error, 'strerror', None) or error}); check the path and its permissions")
-    encoding = encoding_of(data)
     kind = output_kind(_beginning(data))
     if kind is not None:
         hint = "open it with `swarmsim replay` or `swarmsim why`" if kind == "trace" else "name a YAML file instead"
@@ -499,12 +499,11 @@ def read_text(file: str, limit: int = MAX_BYTES) -> str:
     if size > limit:
         fail(f"larger than the limit of {limit >> 20} MiB; shorten or split it")
     try:
-        return data.decode(encoding)
-    except UnicodeDecodeError as error:
-        fail("not UTF-8 text; save it as UTF-8", data.count(b"\n", 0, error.start) + 1)
+        return decode_text(data)
+    except UndecodableText as error:
+        fail(str(error), error.line)
 
 
 def _beginning(data: bytes) -> str:
     """Return the start of a file as text, decompressing it if it is gzipped, as traces often are."""
-    data = decompressed_start(data, 8192)
-    return data[:8192].decode(encoding_of(data), "ignore")
+    return decode_text(decompressed_start(data, 8192)[:8192], "ignore")

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.files import encoding_of, read_start
+from swarmsim.files import decode_text, read_start
 from swarmsim.text import align_table, capitalize_first, join_and
 from ..compose.export import escaped
 from ..compose.measured import MEASURED, TIMES_SECTION, read_measured, updated
@@ -50,7 +50,7 @@ class TimesFile:
         """Keep the version and the times of an earlier file that the swarm no longer shows. Return notes on that."""
         try:
             content = read_start(path, MAX_BYTES)  # `read_yaml` would protect it as an input
-            data, _ = parse_yaml(content.decode(encoding_of(content)), file=path, version="1.1")
+            data, _ = parse_yaml(decode_text(content), file=path, version="1.1")
             earlier = {str(name): dict(keys) for name, keys in data[TIMES_SECTION].items() if read_measured(keys)}
         except (SwarmsimError, OSError, ValueError, LookupError, TypeError, AttributeError):
             return []  # it is not a file of times

@@ -12,7 +12,7 @@ from contextlib import suppress
 from typing import Any, Literal
 
 from swarmsim.errors import ScenarioError
-from swarmsim.files import encoding_of, read_start
+from swarmsim.files import decode_text, read_start
 from swarmsim.text import closest_match
 from ..compose.reader import Lines, parse_yaml, read_text
 from ..language.schema import COMPOSE_KEYS
@@ -90,8 +90,7 @@ def _top_keys(path: str) -> list[str]:
 def _read_beginning(path: str) -> str:
     """Return the first MiB of a file that is too large or is not UTF-8."""
     try:
-        data = read_start(path, 1 << 20)
-        return data.decode(encoding_of(data), "replace")
+        return decode_text(read_start(path, 1 << 20), "replace")
     except OSError:
         return ""
 

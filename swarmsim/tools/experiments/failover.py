@@ -9,10 +9,11 @@ Nothing is fitted.
 from __future__ import annotations
 
 from functools import partial
+from statistics import fmean
 from typing import NamedTuple
 
 from swarmsim.trace.events import BecameFollower, HostCrashed
-from ..sweep.distributions import kolmogorov_smirnov, ks_p_value, mean, quantile
+from ..sweep.distributions import kolmogorov_smirnov, ks_p_value, quantile
 from ..sweep.measure import Span
 from .base import ComparisonTable, Criterion, Curve, Experiment, Samples, template
 from .figure_16 import has_leader
@@ -84,9 +85,9 @@ class Failover(Experiment):
 def _derived_row(d: Derived, measured: list[float]) -> tuple[str, ...]:
     published = (d.p10, d.p50, d.p90, d.p99)
     pairs = [f"{quantile(measured, p):.1f}/{x}" for p, x in zip((0.1, 0.5, 0.9, 0.99), published, strict=True)]
-    return (f"derived, {d.name}", str(len(measured)), *pairs, f"{mean(measured):.1f}/{d.mean}")
+    return (f"derived, {d.name}", str(len(measured)), *pairs, f"{fmean(measured):.1f}/{d.mean}")
 
 
 def _recorded_row(measured: list[float]) -> tuple[str, ...]:
     pairs = [f"{quantile(measured, p):.1f}/{quantile(RECORDED, p)}" for p in (0.1, 0.5, 0.9)]
-    return ("recorded, 3 managers", str(len(measured)), *pairs, "", f"{mean(measured):.1f}/{mean(RECORDED):.1f}")
+    return ("recorded, 3 managers", str(len(measured)), *pairs, "", f"{fmean(measured):.1f}/{fmean(RECORDED):.1f}")

@@ -13,10 +13,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from functools import partial
+from statistics import fmean
 from typing import Any
 
 from swarmsim.trace.events import BecameFollower, HostCrashed
-from ..sweep.distributions import mean, quantile
+from ..sweep.distributions import quantile
 from ..sweep.measure import Span
 from .base import ComparisonTable, Criterion, Curve, Experiment, Samples, template
 from .published_quantiles import DISTANCE, PublishedQuantiles, head, row
@@ -116,7 +117,7 @@ NOTES = (
 def _criteria(measured: Mapping[str, Sequence[float]]) -> tuple[Criterion, ...]:
     medians = {timeouts: quantile(times, 0.5) for timeouts, times in measured.items()}
     medians_match = all(abs(medians[t] / PUBLISHED[t].at(0.5) - 1) <= MEDIAN_TOLERANCE for t in CHECKED_CURVES)
-    mean_matches = abs(mean(measured["12-24"]) / 35 - 1) <= 0.1
+    mean_matches = abs(fmean(measured["12-24"]) / 35 - 1) <= 0.1
     low, high = NARROW_MEDIAN
     return (
         Criterion(f"the medians of {len(CHECKED_CURVES)} curves within {MEDIAN_TOLERANCE:.0%}", medians_match),

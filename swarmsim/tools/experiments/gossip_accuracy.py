@@ -10,12 +10,12 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 from functools import partial
+from statistics import fmean
 
 from swarmsim.machine import SECOND, Micros
 from swarmsim.swarm.gossip import GossipConfig
 from swarmsim.trace.events import PeerDeclaredDead
 from swarmsim.world.sim import rng
-from ..sweep.distributions import mean
 from .base import ComparisonTable, Criterion, Experiment, FunctionCurve, Samples
 from .gossip_cluster import GossipCluster
 from .gossip_detection import LATENCY, PLAIN_SWIM
@@ -85,7 +85,7 @@ class GossipAccuracy(Experiment):
         return [FunctionCurve(name, partial(count, config)) for name, config in VARIANTS.items()]
 
     def table(self, samples: Samples) -> ComparisonTable:
-        means = {name: mean(samples[name]) for name in VARIANTS}
+        means = {name: fmean(samples[name]) for name in VARIANTS}
         ratio = {name: count / max(means[SWIM], 1) for name, count in means.items()}
         rows = tuple(
             (name, str(len(samples[name])), f"{means[name]:.0f}", f"{ratio[name]:.1%}", PUBLISHED.get(name, ""))

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 from functools import partial
 from math import hypot
+from statistics import fmean
 from typing import NamedTuple
 
 from swarmsim.machine import MILLISECOND, SECOND
 from swarmsim.swarm.gossip.messages import Incarnation, Packet, Suspect
 from swarmsim.world.sim import rng
-from ..sweep.distributions import deviation_of_share, mean, quantile
+from ..sweep.distributions import deviation_of_share, quantile
 from .base import ComparisonTable, Criterion, Experiment, FunctionCurve, Samples
 from .gossip_cluster import GossipCluster
 
@@ -80,7 +81,7 @@ class GossipCompleteness(Experiment):
         for e in EXPECTED:
             results = samples[e.name]
             times = sorted(elapsed for elapsed in results if elapsed is not None)
-            miss_rate = mean([elapsed is None for elapsed in results])
+            miss_rate = fmean([elapsed is None for elapsed in results])
             median = quantile(times, 0.5) if times else 0.0
             sigmas.append(_sigmas(miss_rate, len(results), e))
             errors.append(abs(median / e.median - 1))

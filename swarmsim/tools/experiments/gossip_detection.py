@@ -11,13 +11,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
+from statistics import fmean
 from typing import NamedTuple
 
 from swarmsim.machine import MILLISECOND, SECOND
 from swarmsim.swarm.gossip import GossipConfig
 from swarmsim.trace.events import PeerDeclaredDead, PeerSuspected
 from swarmsim.world.sim import rng
-from ..sweep.distributions import mean, quantile
+from ..sweep.distributions import quantile
 from .base import ComparisonTable, Criterion, Experiment, FunctionCurve, Samples, format_deviation
 from .gossip_cluster import GossipCluster
 
@@ -117,7 +118,7 @@ class GossipDetection(Experiment):
 def _summary(results: Sequence[DetectionTimes]) -> DetectionTimes:
     """Return the mean time to suspicion, and the medians of the other two times."""
     last = quantile(sorted(times.last for times in results), 0.5)
-    return DetectionTimes(mean([times.suspected for times in results]), median(results), last)
+    return DetectionTimes(fmean([times.suspected for times in results]), median(results), last)
 
 
 def median(results: Sequence[DetectionTimes]) -> float:

@@ -11,10 +11,11 @@ from __future__ import annotations
 
 from functools import partial
 from math import hypot
+from statistics import fmean
 
 from swarmsim.machine import SECOND
 from swarmsim.swarm.gossip import JoinNetwork
-from ..sweep.distributions import deviation_of_share, mean
+from ..sweep.distributions import deviation_of_share
 from .base import ComparisonTable, Criterion, Experiment, FunctionCurve, Samples
 from .gossip_cluster import NETWORK, GossipCluster
 
@@ -66,15 +67,15 @@ class GossipFormation(Experiment):
         rows, outliers = [], []
         for n, percent in PUBLISHED.items():
             results = samples[f"{n} nodes"]
-            measured, published = mean(results), percent / 100
+            measured, published = fmean(results), percent / 100
             error = hypot(deviation_of_share(published, PUBLISHED_RUNS), deviation_of_share(published, len(results)))
             sigmas = (measured - published) / error
             if abs(sigmas) > SIGMAS:
                 outliers.append(n)
             rows.append((f"{n} nodes", str(len(results)), f"{measured:.1%}", f"{published:.1%}", f"{sigmas:+.1f}"))
         joins_all = samples[JOINS_ALL]
-        rows.append((JOINS_ALL, str(len(joins_all)), f"{mean(joins_all):.1%}", "0.0%", ""))
-        nine, ten = mean(samples["9 nodes"]), mean(samples["10 nodes"])
+        rows.append((JOINS_ALL, str(len(joins_all)), f"{fmean(joins_all):.1%}", "0.0%", ""))
+        nine, ten = fmean(samples["9 nodes"]), fmean(samples["10 nodes"])
         criteria = (
             Criterion(f"all {len(PUBLISHED)} sizes within {SIGMAS} sigmas", not outliers),
             Criterion("ten nodes are missed less often than nine", ten < nine),

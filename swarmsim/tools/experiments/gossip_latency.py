@@ -8,13 +8,13 @@ measurement of that case is published, so it is compared with an independent mod
 from __future__ import annotations
 
 from functools import partial
+from statistics import fmean
 from typing import NamedTuple
 
 from swarmsim.machine import MILLISECOND, SECOND
 from swarmsim.swarm.gossip import AddEndpoint, EndpointRecord, JoinNetwork, LeaveNetwork, RemoveEndpoint
 from swarmsim.trace.events import EndpointDropped, EndpointLearned
 from swarmsim.world.sim import rng
-from ..sweep.distributions import mean
 from .base import ComparisonTable, Criterion, Experiment, FunctionCurve, Samples
 from .gossip_cluster import NETWORK, GossipCluster
 
@@ -100,7 +100,7 @@ class GossipLatency(Experiment):
         return [FunctionCurve(e.name, partial(propagation_time, e.nodes, e.change, e.in_step)) for e in EXPECTED]
 
     def table(self, samples: Samples) -> ComparisonTable:
-        means = {e: mean(samples[e.name]) for e in EXPECTED}
+        means = {e: fmean(samples[e.name]) for e in EXPECTED}
         rows = [(e.name, str(len(samples[e.name])), f"{means[e]:.3f}", e.measured, f"{e.model:.3f}") for e in EXPECTED]
         matches_measurement = all(_is_close(means[e], float(e.measured)) for e in EXPECTED if e.measured)
         criteria = (

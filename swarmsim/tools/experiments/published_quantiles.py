@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from statistics import fmean
 from typing import NamedTuple
 
-from ..sweep.distributions import distance_to_quantiles, mean, quantile
+from ..sweep.distributions import distance_to_quantiles, quantile
 from .base import format_deviation
 
 #: The quantiles that summarize the published data, in table order.
@@ -33,7 +34,7 @@ class PublishedQuantiles(NamedTuple):
 def row(name: str, measured: Sequence[float], published: PublishedQuantiles, shown: Sequence[float]) -> tuple[str, ...]:
     """Return a table row for the sorted `measured` times: quantiles, means, the median's error and the distance."""
     pairs = [f"{quantile(measured, p):.0f}/{published.at(p):.0f}" for p in shown]
-    means = f"{mean(measured):.0f}/{published.mean:.0f}"
+    means = f"{fmean(measured):.0f}/{published.mean:.0f}"
     median = format_deviation(quantile(measured, 0.5), published.at(0.5))
     return (name, str(len(measured)), *pairs, means, median, f"{published.distance(measured):.3f}")
 

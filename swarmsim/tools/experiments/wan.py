@@ -10,10 +10,11 @@ few percent. We run six times as many trials, so that the remaining error is mos
 from __future__ import annotations
 
 from collections.abc import Sequence
+from statistics import fmean
 from typing import NamedTuple
 
 from swarmsim.scenario.loader import Scenario
-from ..sweep.distributions import deviation_of_share, fraction_up_to, mean, quantile
+from ..sweep.distributions import deviation_of_share, fraction_up_to, quantile
 from . import cold_start
 from .base import ComparisonTable, Criterion, Curve, Experiment, Samples, format_deviation, template
 
@@ -71,7 +72,7 @@ class Wan(Experiment):
 
     def table(self, samples: Samples) -> ComparisonTable:
         times = {p: sorted(e.took / 1000 for e in samples[p.name]) for p in PUBLISHED}
-        means = [abs(mean(values) / p.mean - 1) <= MEAN_TOLERANCE for p, values in times.items()]
+        means = [abs(fmean(values) / p.mean - 1) <= MEAN_TOLERANCE for p, values in times.items()]
         tails = [abs(quantile(values, TAIL) / p.tail - 1) <= TAIL_TOLERANCE for p, values in times.items()]
         sigmas = [tail_sigmas(values, p.tail) for p, values in times.items()]
         criteria = (
@@ -97,7 +98,7 @@ def tail_sigmas(measured: Sequence[float], tail: float) -> float:
 
 
 def _row(p: PublishedCurve, times: Sequence[float]) -> tuple[str, ...]:
-    average, tail = mean(times), quantile(times, TAIL)
+    average, tail = fmean(times), quantile(times, TAIL)
     middle = [f"{quantile(times, q):.0f}" for q in (0.5, 0.99)]
     mean_cells = (f"{average:.0f}", f"{p.mean}", format_deviation(average, p.mean))
     return (p.name, str(len(times)), *mean_cells, *middle, f"{tail:.0f}", f"{p.tail}", format_deviation(tail, p.tail))

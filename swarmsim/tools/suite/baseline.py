@@ -32,7 +32,7 @@ from typing import Any, NamedTuple
 
 from swarmsim.analysis.history.uptime import format_uptime
 from swarmsim.errors import SwarmsimError, relative_path
-from swarmsim.files import encoding_of, read_bytes
+from swarmsim.files import UndecodableText, decode_text, read_bytes
 from swarmsim.text import describe_value, format_length, join_and
 from swarmsim.trace.saved import KIND_KEY, VERSION_KEY
 from swarmsim.version import __version__
@@ -293,12 +293,11 @@ def not_recovered(runs: Sequence[SuiteRun], method: str = "not_recovered") -> di
 def read_baseline(path: str) -> Baseline | None:
     """Read a baseline, or return None if the file is empty. Raise `SwarmsimError` if it is unreadable or invalid."""
     try:
-        data = read_bytes(path)
-        text = data.decode(encoding_of(data))
+        text = decode_text(read_bytes(path))
     except OSError as error:
         raise SwarmsimError(f"{path}: cannot be read: {error.strerror}") from None
-    except UnicodeDecodeError:
-        raise SwarmsimError(f"{path}: is not a text file; {_ADVICE_OTHER_FILE}") from None
+    except UndecodableText as error:
+        raise SwarmsimError(f"{path}:{error.line}: {error}, or name another file") from None
     if not text.strip():
         return None
     try:

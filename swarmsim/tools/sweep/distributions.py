@@ -15,10 +15,6 @@ def quantile(values: Sequence[float], p: float) -> float:
     return values[min(int(p * len(values)), len(values) - 1)]
 
 
-def mean(values: Sequence[float]) -> float:
-    return sum(values) / len(values)
-
-
 def fraction_below(values: Sequence[float], x: float) -> float:
     """Return the fraction of the sorted values that are less than `x`."""
     return bisect_left(values, x) / len(values)

@@ -84,9 +84,38 @@ def test_a_utf_16_file_is_refused_with_its_encoding_where_utf_8_is_required(comm
     assert "is UTF-16" in command("explore --log log").err
 
 
-def test_a_baseline_is_read_in_utf_16(command: Command) -> None:
+@pytest.mark.parametrize(
+    "line",
+    [
+        "validate bad",
+        "validate needs-tag.yml --env-file bad",
+        "test tiny.yaml --baseline bad",
+        "survive needs-tag.yml --env TAG=1 --baseline bad",
+    ],
+)
+@pytest.mark.parametrize(
+    ("data", "encoding"),
+    [
+        (b"#\n#\n\xe9\n", "UTF-8"),
+        (b"\xef\xbb\xbf#\n#\n\xe9\n", "UTF-8"),
+        ("\ufeff# \u010a\n#\n\ud800#\n".encode("utf-16-le", "surrogatepass"), "UTF-16"),  # U+010A has a byte 0x0A
+        ("\ufeff#\n#\n#".encode("utf-16-be")[:-1], "UTF-16"),
+    ],
+    ids=["code page", "after a BOM", "lone surrogate", "cut short"],
+)
+def test_an_undecodable_file_is_refused_with_its_line(command: Command, line: str, data: bytes, encoding: str) -> None:
+    Path("bad").write_bytes(data)
+
+    code, _, err = command(line)
+
+    assert code == 2
+    assert "bad:3" in err and f"{encoding} text" in err
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+def test_a_baseline_is_read_as_windows_saves_it(command: Command, encoding: str) -> None:
     command("test tiny.yaml -j1 --baseline b.json --update-baseline")
-    Path("b.json").write_text(Path("b.json").read_text(), encoding="utf-16")
+    Path("b.json").write_text(Path("b.json").read_text(), encoding=encoding, newline="\r\n")
 
     code, out, _ = command("test tiny.yaml -j1 --baseline b.json")
 

@@ -6,6 +6,7 @@ import re
 import tomllib
 from pathlib import Path
 from random import Random
+from statistics import fmean
 from typing import Any
 
 import pytest
@@ -32,7 +33,7 @@ from swarmsim.tools.experiments import (
 from swarmsim.tools.experiments import partial_connectivity as partial
 from swarmsim.tools.experiments.base import FOLDER, ComparisonTable, Criterion
 from swarmsim.tools.experiments.cold_start import ElectionResult
-from swarmsim.tools.sweep.distributions import kolmogorov_smirnov, ks_p_value, mean, quantile
+from swarmsim.tools.sweep.distributions import kolmogorov_smirnov, ks_p_value, quantile
 
 ROOT = Path(__file__).parents[3]
 
@@ -83,7 +84,7 @@ def test_v1_the_formula_gives_the_thesis_examples(servers: int, available: int, 
 def test_v2_mean_election_time_over_a_wan_is_as_published(p: wan.PublishedCurve) -> None:
     times = [e.took / 1000 for e in sampled("V2", 100, p.name)[p.name]]
 
-    assert mean(times) == pytest.approx(p.mean, rel=0.12)
+    assert fmean(times) == pytest.approx(p.mean, rel=0.12)
 
 
 def test_v2_published_tail_has_zero_distance() -> None:
@@ -226,7 +227,7 @@ def test_node_that_joins_through_all_nodes_is_never_missed() -> None:
 def test_propagation_time_is_as_published(e: gossip_latency.ExpectedLatency) -> None:
     times = [gossip_latency.propagation_time(e.nodes, e.change, e.in_step, seed) for seed in range(10)]
 
-    assert mean(times) == pytest.approx(e.model, rel=0.25)
+    assert fmean(times) == pytest.approx(e.model, rel=0.25)
 
 
 def test_crash_detection_time_is_as_published() -> None:
@@ -234,7 +235,7 @@ def test_crash_detection_time_is_as_published() -> None:
 
     detections = [gossip_detection.detect(expected.nodes, expected.config, seed) for seed in range(60)]
 
-    assert mean([times.suspected for times in detections]) == pytest.approx(expected.suspected, abs=0.4)
+    assert fmean([times.suspected for times in detections]) == pytest.approx(expected.suspected, abs=0.4)
     assert gossip_detection.median(detections) == pytest.approx(expected.first, abs=0.6)
 
 
