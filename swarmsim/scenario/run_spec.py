@@ -294,7 +294,7 @@ def script_suffix(script: Sequence[str]) -> str:
 def load(path: str | os.PathLike[str], more: Sequence[Keys] = (), **options: Any) -> Scenario:
     """Load a scenario, a stack file, or a shipped example such as `worker-crash`. Raise `SwarmsimError` on errors.
 
-    `options` are those of `swarmsim run`: `load("shop", workers=["a", "b"], env={"TAG": "1"}, crash="a@10s")`.
+    `options` are those that change a run: `load("shop", workers=["a", "b"], env={"TAG": "1"}, crash="a@10s")`.
     A stack file gets a cluster that satisfies its constraints. `more` has timeline entries to add.
     Values may also be paths, `timedelta`s or NumPy's numbers.
     """

@@ -145,7 +145,7 @@ def _timeline_rules() -> Iterator[str]:
         "An entry that follows another one gets the warning `did not wait` if its `when` has been true since before "
         "that other entry. There is no warning if it has a `wait`."
     )
-    yield "For `steady`, a job only has to be running. Other containers with a `run` time are not waited for."
+    yield "For `steady`, a job only has to be running. With a `run` time, each slot must have run once."
     yield (
         "A run without `duration` does not wait forever for `steady` or a `when`. It gives up once the swarm is at "
         "rest and the [time limit for convergence](../checks.md#the-bound-of-convergence) has passed."

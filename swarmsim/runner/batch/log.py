@@ -5,10 +5,11 @@ run. Lines are only appended. A log for a different scenario, input files or com
 version of swarmsim is accepted and keeps its lines, but its runs are repeated below a new header.
 
 A log is often kept or shared, so it has no value of a variable that may be secret, and no fast hash of a file, which
-may contain only a password. Earlier releases wrote both, and their headers still match.
-
-The first releases wrote the header `{"draws": ..., "explored": ...}`, without hashes. It counts as another version.
+may contain only a password.
 """
+
+# Earlier releases wrote such values and hashes, and their headers still match. The first releases wrote the header
+# `{"draws": ..., "explored": ...}`, without hashes. It counts as another version.
 
 from __future__ import annotations
 

@@ -3,9 +3,9 @@
 The server listens only on the loopback address, and its URL contains a secret. It rejects requests from other sites'
 pages by checking the `Host` and `Origin` headers.
 
-Scripts can post the page's own JSON requests (see `viewer`) to `api` below that URL, such as
+Scripts can post the page's own JSON requests to `api` below that URL, such as
 `{"op": "act", "action": {"crash": "w1"}}`. They use a default run, which no tab shows. Each tab names its own run
-in the key `run` (see `runs`).
+in the key `run`.
 """
 
 from __future__ import annotations

@@ -1,25 +1,27 @@
 """Implements `swarmsim test --baseline FILE`, which fails a scenario whose recovery times have grown.
 
-For each scenario file and service, the baseline stores the longest under-replicated time over all seeds, in seconds,
-from `history.downtime`. Each service has its own line, so a diff shows which one changed. A service that had not
-recovered by the end of a run is stored as "never", with its time so far under `until the run ended`.
+For each scenario file and service, the baseline stores the longest under-replicated time over all seeds, in seconds.
+Each service has its own line, so a diff shows which one changed. A service that had not recovered by the end of a run
+is stored as "never", with its time so far under `until the run ended`.
 
 In another release, the same seeds give other runs. A time from another release therefore fails a file only if no other
 set of as many seeds gives that time either. `earlier releases` names the release of each file that an update kept.
 
-Older releases measured differently, and a file is compared using the method that it was recorded with:
-
-- Files not listed under `measured as downtime`: outages less than a second apart were not merged, and partitioned tasks
-  counted as serving.
-- Files not listed under `interrupted starts`: interrupted starts were not counted. A service that never recovered was
-  stored with its time so far, as if it had recovered.
-- Files not listed under `vacant nodes`: the outage of a global service ended when its node was marked DOWN.
+The other keys say how each file was measured, so that it is compared by the same method.
 
 A long run also stores its lowest uptime, and fails if the share of the time down grows by more than the tolerance.
 
 A time that has fallen to less than half gets a warning, because the fault may no longer hit the service. If the service
 has no outage at all any more, a strict run fails.
 """
+
+# Older releases measured differently, and a file is compared using the method that it was recorded with:
+#
+# - Files not listed under `measured as downtime`: outages less than a second apart were not merged, and partitioned
+#   tasks counted as serving.
+# - Files not listed under `interrupted starts`: interrupted starts were not counted. A service that never recovered
+#   was stored with its time so far, as if it had recovered.
+# - Files not listed under `vacant nodes`: the outage of a global service ended when its node was marked DOWN.
 
 from __future__ import annotations
 

@@ -46,6 +46,17 @@ def test_the_readme_can_be_read_in_five_minutes() -> None:
     assert len((ROOT / "README.md").read_text(encoding="utf-8").split()) < 1_100
 
 
+def test_the_figures_that_the_readme_repeats_are_current() -> None:
+    readme, agreement, project = (
+        (ROOT / name).read_text(encoding="utf-8")
+        for name in ("README.md", "docs/reference/agreement.md", "pyproject.toml")
+    )
+    share = re.findall(r"\| all durations \| \d+ of \d+ \((\d+%)\)", agreement)[0]
+
+    assert re.findall(r"real Docker,\s+(\d+%)", readme) == [share]
+    assert re.findall(r"Python ([\d.]+) or newer", readme) == re.findall(r'requires-python = ">=(.*)"', project)
+
+
 @pytest.mark.slow
 def test_the_reference_is_up_to_date() -> None:
     """It is generated in a new process, as by `make docs`."""

@@ -26,7 +26,7 @@ TESTED_DIRECTLY = ["closed-session-registers", "unknown-leader-gets-no-answer"]
 
 
 def test_counts_in_the_manual_match_the_seed_table() -> None:
-    page = (Path(__file__).parents[3] / "docs" / "fuzzing.md").read_text(encoding="utf-8")
+    page = (Path(__file__).parents[3] / "docs/reference/benchmarks.md").read_text(encoding="utf-8")
 
     assert sorted([*FIRST_SEEDS, *TESTED_DIRECTLY]) == sorted(NAMES)
     for names in (RULES, REINTRODUCED, INVENTED, [*UPSTREAM, *RESERVE]):
