@@ -7,7 +7,7 @@ from pathlib import Path
 
 from sphinx.application import Sphinx
 
-from swarmsim.cli.commands.docs import MOVED, index
+from swarmsim.cli.commands.docs import index
 from swarmsim.version import __version__
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -38,14 +38,11 @@ def add_navigation(app: Sphinx, name: str, source: list[str]) -> None:
             source[0] += f"\n```{{toctree}}\n:hidden:\n:caption: {audience}\n\n{entries}\n```\n"
 
 
-def add_start_page_and_redirects(app: Sphinx, error: Exception | None) -> None:
+def add_start_page(app: Sphinx, error: Exception | None) -> None:
     if error is None:
         shutil.copyfile(app.outdir / f"{root_doc}.html", app.outdir / "index.html")
-        for old, (page, anchor) in MOVED.items():
-            redirect = f'<!doctype html><meta http-equiv="refresh" content="0; url={page}.html#{anchor}">\n'
-            (app.outdir / "docs" / f"{old}.html").write_text(redirect, encoding="utf-8")
 
 
 def setup(app: Sphinx) -> None:
     app.connect("source-read", add_navigation)
-    app.connect("build-finished", add_start_page_and_redirects)
+    app.connect("build-finished", add_start_page)

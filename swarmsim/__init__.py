@@ -19,8 +19,8 @@ Each folder is a layer, and imports only the layers below it (docs/architecture.
     trace/        the events that a run records
     api/          SwarmKit's objects and messages
 
-Read `machine.py` first: it is the interface between `swarm/` and `world/`. `_public.py` lists the public names.
-They are imported on first use, so that `import swarmsim` is fast.
+Read `machine.py` first: it is the interface between `swarm/` and `world/`. docs/reference/python.md lists the public
+names. They are imported on first use, so that `import swarmsim` is fast.
 """
 
 from __future__ import annotations
@@ -28,13 +28,12 @@ from __future__ import annotations
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
-from . import _compat
 from .version import __version__
 
 if TYPE_CHECKING:
     from . import components as components
     from . import machine as machine
-    from .analysis import plots as plots
+    from . import plots as plots
     from .analysis.report.page import story
     from .errors import ScenarioError, SwarmsimError
     from .runner.interactive import Cluster
@@ -72,14 +71,12 @@ _DEFINED_IN = {
     "sweep": "tools.sweep.seeds",
 }
 
-_compat.install()
-
 
 def _import_name(name: str) -> Any:
     if name in _DEFINED_IN:
         return getattr(import_module(f".{_DEFINED_IN[name]}", __name__), name)
-    # Public modules are available after a plain `import swarmsim`, also under their old names.
-    if name in ("components", "machine") or f"{__name__}.{name}" in _compat.ALIASES:
+    # Public modules are available after a plain `import swarmsim`.
+    if name in ("components", "machine", "plots"):
         return import_module(f".{name}", __name__)
     raise AttributeError(f"module 'swarmsim' has no attribute {name!r}")
 

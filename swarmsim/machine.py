@@ -41,7 +41,6 @@ from enum import Enum
 from random import Random
 from typing import Any, NamedTuple
 
-from ._compat import accepts_old_names
 from .api.values import Micros as Micros  # noqa: PLC0414  # re-exported for machines
 from .api.values import as_micros
 
@@ -181,7 +180,6 @@ class Machine:
         """Handle an orderly shutdown, just before the machine is halted. Not called when the host crashes."""
 
 
-@accepts_old_names
 class Outbox:
     """The effects that a machine can request. In a simulation, the implementation is `sim.driver.DriverOutbox`."""
 
@@ -277,10 +275,6 @@ class Outbox:
 
     def is_slow(self, node: str) -> bool:
         """Return whether this manager's messages to the manager on `node` time out before their answers arrive."""
-        return False
-
-    def is_one_way(self, node: str) -> bool:
-        """Return whether this manager can connect to the manager on `node`, which cannot connect to this one."""
         return False
 
     def accept(self, sender: int, receiver: int) -> None:

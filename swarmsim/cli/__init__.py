@@ -2,11 +2,3 @@
 
 `commands/` has one module for each command. These modules only parse options and print results.
 """
-
-from typing import Any
-
-from swarmsim._compat import moved_name
-
-
-def __getattr__(name: str) -> Any:
-    return moved_name(__name__, name)

@@ -24,12 +24,11 @@ from typing import TYPE_CHECKING, Any, SupportsIndex
 
 import simpy
 
-from swarmsim._compat import renamed_in
 from swarmsim.analysis.checks.verdict import Verdict
 from swarmsim.analysis.report import raft_state, tables
 from swarmsim.analysis.report.why import placement_or_causes
 from swarmsim.api.specs import ClusterSpec, Platform
-from swarmsim.api.values import Duration, Micros, is_number, plain_value, read_duration, warn_about_unit
+from swarmsim.api.values import Duration, Micros, plain_value, read_duration
 from swarmsim.errors import SwarmsimError, relative_path
 from swarmsim.files import replace_file
 from swarmsim.scenario.faults.base import HostFault
@@ -72,8 +71,6 @@ ProcessGenerator = Generator[Any, Any, Any]
 
 #: Settings that are top-level keys of a scenario. All other settings are keys of its `cluster:`.
 _TOP_LEVEL_KEYS = ("without", "components", "checks", "env")
-#: Released names that still work, but that completion and `help` do not offer.
-_HIDDEN_NAMES = {"run": "_run_to", "settings": "_settings", **renamed_in("Cluster")}
 
 
 class Cluster(VerbMethods):
@@ -126,14 +123,12 @@ class Cluster(VerbMethods):
         self.simulation = Simulation(adjust_session(initial, seed), seed, gossip=gossip, overrides=self._overrides)
 
     def _undeclared_attribute(self, name: str) -> Any:
-        """Provide hidden names, the simulated cluster's attributes, and verbs whose methods are not generated yet."""
+        """Provide the simulated cluster's attributes, and verbs whose methods are not generated yet."""
         if name in VERBS:
             return partial(self.do, name)
         if name == "simulation" or name.startswith("__"):
             raise AttributeError(name)
-        if name in _HIDDEN_NAMES:
-            return getattr(self, _HIDDEN_NAMES[name])
-        if hasattr(self.simulation.cluster, name):
+        if name != "run" and hasattr(self.simulation.cluster, name):  # its `run(60)` would mean 60 microseconds
             return getattr(self.simulation.cluster, name)
         first_word = name.partition("_")[0]  # as in `create_service`
         suggestion = closest_match(name, dir(self), cutoff=0.75) or closest_match(first_word, dir(self), cutoff=1)
@@ -163,14 +158,6 @@ class Cluster(VerbMethods):
         self.simulation.check_running()
 
     step = run_for  # the name that `ServedSwarm` and `swarmsim inject` use
-
-    def _run_to(self, until: Any) -> None:
-        """Advance to a time since the start, or to a SimPy event. A bare number means microseconds."""
-        warn_about_unit(until, "run")
-        until = plain_value(until)
-        if not (until is None or is_number(until) or isinstance(until, simpy.Event)):
-            until = read_duration(until, "`until`")
-        self.simulation.cluster.run(until)
 
     def run_until(self, condition: Callable[[], object], within: Duration = "10m") -> float:
         """Run until `condition()` is true, and return the elapsed seconds. Raise `SwarmsimError` after `within`."""
@@ -456,10 +443,6 @@ class Cluster(VerbMethods):
         _check_type("task", task, str | int, 'a name such as "web.3"')
         result = self.result()
         return placement_or_causes(result.history, result.verdicts, result.scenario.stack.name, str(task))
-
-    def _settings(self) -> Mapping[str, Any]:
-        cluster = self.simulation.cluster
-        return {"managers": list(cluster.managers), "workers": list(cluster.workers), "seed": cluster.seed}
 
     # -- results --
     def result(self) -> Result:

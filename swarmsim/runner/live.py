@@ -26,7 +26,6 @@ import simpy
 from simpy.core import EmptySchedule, StopSimulation
 from simpy.events import URGENT
 
-from swarmsim._compat import accepts_old_names
 from swarmsim.api.values import TEN_YEARS, Micros, format_duration
 from swarmsim.components.call_counts import call_counts
 from swarmsim.components.loader import attribute_errors_to
@@ -73,7 +72,6 @@ class Simulation:
     replaces fields of the `ClusterDescription`, and is not part of an exported scenario.
     """
 
-    @accepts_old_names
     def __init__(
         self,
         scenario: Scenario | str | os.PathLike[str],
@@ -308,7 +306,6 @@ class Simulation:
             self._turn_at = None
 
     # -- actions --
-    @accepts_old_names
     def act(self, action: Mapping[str, Any]) -> EntryState:
         """Start a fault or send a command, such as `{"crash": "w1", "for": "30s"}`, and record it for the export.
 

@@ -9,7 +9,6 @@ from functools import cache, cached_property, partial
 from math import isfinite
 from typing import TYPE_CHECKING, Any
 
-from swarmsim._compat import accepts_old_names
 from swarmsim.analysis.checks.warnings import CONDITION, FAULT, MEMORY, SCENARIO, UNTESTED, X_SIM, Unused, unread
 from swarmsim.analysis.report.memory_limits import overcommitted
 from swarmsim.api.grouping import group_pairs
@@ -71,7 +70,6 @@ class RunState(str):
         return self == "PASS"
 
 
-@accepts_old_names
 @dataclass
 class Result:
     """A finished run, with its trace and the verdicts of its checks."""
@@ -343,13 +341,6 @@ class Result:
         """The messages of the violations that ended the run early."""
         return () if self.observer is None else tuple(problem.text for problem in self.observer.violations)
 
-    @property
-    def wrong_event(self) -> int:
-        """The `seq` of the event at which a violation ended the run early, or 0 if none did."""
-        if self.observer is None or not self.observer.violations:
-            return 0
-        return self.observer.violations[0].cause
-
     @cached_property
     def limits(self) -> TimeLimits:
         return limits_of(self.scenario)
@@ -387,10 +378,6 @@ class Result:
         if self.runner is None or self.command_verdict is not None or self.has_crash_point or was_cut_short:
             return []
         return list(dict.fromkeys(verdict.name for verdict in self.verdicts if verdict.state == "FAIL"))
-
-    def without_components(self, seed: int) -> Result:
-        """Run the same scenario without the user's components."""
-        return self.run_variant(self.scenario.copy_with(components=()), seed)
 
     def run_variant(self, scenario: Scenario, seed: int) -> Result:
         assert self.runner is not None, "only `run` compares"

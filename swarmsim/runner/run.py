@@ -10,7 +10,6 @@ import os
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from swarmsim._compat import accepts_old_names
 from swarmsim.components.loader import attribute_errors_to
 from swarmsim.scenario.faults.base import LinkRule
 from swarmsim.scenario.language.resolved import TimelineEntry
@@ -24,7 +23,6 @@ from .live import Simulation
 from .result import Result
 
 
-@accepts_old_names
 def run(
     scenario: Scenario | str | os.PathLike[str],
     seed: int | None = None,

@@ -14,7 +14,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast
 
-from swarmsim._compat import accepts_old_names
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.present import ServiceNow, describe_now
 from swarmsim.api.specs import Global, GlobalJob, ServiceSpec, given_values
@@ -64,7 +63,6 @@ IN_PYTHON = "Scenario"
 _END_KEYS = ("duration", "stop_at")
 
 
-@accepts_old_names
 class Scenario:
     """A validated scenario. Running it does not change it, so it can be run any number of times.
 
@@ -377,23 +375,6 @@ class Scenario:
         external = [pair for stack in self._all_stacks for pair in stack.external.items()]
         usual = {external_warning(kind, name) for kind, names in external for name in names}
         return [text for text in self.warnings if text in usual]
-
-    # -- parts of `origin`, under the names that earlier releases gave them --
-    @property
-    def called(self) -> str:
-        """The name by which the scenario was loaded, or "" if that is the path of its file."""
-        return "" if self.origin.file == self.file else self.origin.file
-
-    @property
-    def options(self) -> str:
-        """The command-line options that repeat its run, apart from the seed."""
-        return " ".join(self.origin.overrides.arguments())
-
-    @property
-    def added(self) -> tuple[type, ...]:
-        """The components that the file does not name."""
-        count = len(self.origin.overrides.with_component)
-        return self.components[-count:] if count else ()
 
     # -- changed copies --
     def copy_with(self, **attributes: Any) -> Scenario:

@@ -12,7 +12,6 @@ from dataclasses import replace
 from functools import partial
 from typing import SupportsIndex
 
-from swarmsim._compat import accepts_old_names
 from swarmsim.runner import live
 from swarmsim.runner import run as runner
 from swarmsim.runner.description import may_lose_routes
@@ -44,7 +43,6 @@ class Simulation(live.Simulation):
         return judged(super().result(file), source=self.scenario)  # an exported scenario has no options
 
 
-@accepts_old_names
 def run(
     scenario: Scenario | str | os.PathLike[str],
     seed: SupportsIndex | None = None,

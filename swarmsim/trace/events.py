@@ -11,7 +11,6 @@ which counts the tasks of that slot or node from 1.
 # No `from __future__ import annotations`: NamedTuple would compile each annotation, which slows the start.
 from typing import NamedTuple
 
-from swarmsim._compat import accepts_old_names
 from swarmsim.api.states import Availability, Component, IssuanceState, NodeRole, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from .disturbs import Disturbs, Effect, recorded_disturbs, recorded_effect
@@ -299,12 +298,6 @@ class FaultStarted(NamedTuple):
     @property
     def disturbs_links(self) -> bool:
         return bool(self.peers) and self.disturbs is Disturbs.LINKS
-
-    @property
-    def is_partition(self) -> bool:
-        """True for a partition or a loss of 100%."""
-        loses_all = self.share_ppm == ALL_PACKETS if self.direction else self.detail.startswith("100%")  # older traces
-        return self.kind == "partition" or (self.kind == "loss" and loses_all)
 
     @property
     def disk_state(self) -> str:
@@ -855,7 +848,6 @@ class TaskPlaced(NamedTuple):
     refusals: tuple[tuple[str, int, tuple[str, ...]], ...] = ()
 
 
-@accepts_old_names
 class TaskNotPlaced(NamedTuple):
     """No node is suitable; includes the explanation that `docker service ps` shows (SwarmKit scheduler/pipeline.go)."""
 

@@ -17,7 +17,6 @@ from itertools import chain, islice
 from json.encoder import encode_basestring_ascii
 from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, get_type_hints, overload
 
-from swarmsim._compat import accepts_old_names
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
@@ -131,7 +130,6 @@ class NullTrace:
         pass
 
 
-@accepts_old_names
 class Trace:
     """All events of a run, in order. `seq` starts at 1. Listeners are called as soon as an event is recorded."""
 

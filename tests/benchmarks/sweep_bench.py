@@ -13,7 +13,7 @@ COMMANDS = (("test", 300), ("sweep", 300), ("sweep", 30))
 
 def cost(command: str, runs: int) -> tuple[float, float]:
     """Return the CPU seconds, and the peak MiB of the largest process."""
-    options = ["--seeds", f"1..{runs}", "--jobs", "1", *(["--figure", ""] if command == "sweep" else [])]
+    options = ["--seeds", f"1..{runs}", "--jobs", "1", *(["-o", ""] if command == "sweep" else [])]
     # Use a small intermediate parent, because a child's peak includes its parent's memory at the fork.
     measured = "import resource, subprocess, sys; subprocess.run(sys.argv[1:], check=True, stdout=subprocess.DEVNULL)"
     measured += "; used = resource.getrusage(resource.RUSAGE_CHILDREN); print(used[0] + used[1], used.ru_maxrss)"

@@ -45,7 +45,7 @@ def main(command: str, code: int = 0, jobs: int = 1) -> Any:
 
 
 def verdicts(arguments: str, code: int = 0) -> list[tuple[str, int]]:
-    report = main(f"sweep {arguments} --figure ''", code)
+    report = main(f"sweep {arguments} -o ''", code)
     return [(variant["target"]["verdict"], variant["seeds"]) for variant in report["variants"]]
 
 
@@ -63,7 +63,7 @@ def test_the_exit_code_is_0_only_if_a_variant_meets_the_target(options: str, cod
 
 
 def test_the_verdicts_depend_neither_on_the_jobs_nor_on_a_log() -> None:
-    sweep = f"sweep {DELAYS}5s,3m --target 99.9% --figure '' --seeds"
+    sweep = f"sweep {DELAYS}5s,3m --target 99.9% -o '' --seeds"
     main(f"{sweep} 1..4 --log log")
 
     assert main(f"{sweep} 2..7") == main(f"{sweep} 2..7 --log log", jobs=2)
@@ -78,9 +78,7 @@ def test_a_pass_names_a_service_that_no_entry_point_is_known_to_need(capsys: Cap
 
 
 def test_a_variant_that_never_starts_is_not_called_equal(capsys: Capture) -> None:
-    main(
-        "sweep kills.yaml --set services.web.deploy.placement.constraints=[node.role==worker],[] --seeds 1 --figure ''"
-    )
+    main("sweep kills.yaml --set services.web.deploy.placement.constraints=[node.role==worker],[] --seeds 1 -o ''")
 
     assert capsys.readouterr().out.startswith("1 of 2 variants have no uptime")
 
@@ -110,7 +108,7 @@ def test_a_question_without_an_answer_is_refused(command: str, error: str, capsy
 
 
 def test_eight_variants_fit_on_a_screen_without_what_never_fails(capsys: Capture) -> None:
-    report = main(f"sweep {DELAYS}1m,5s,2m,3m --set services.web.deploy.replicas=1,2 --seeds 1..4 --figure f.svg")
+    report = main(f"sweep {DELAYS}1m,5s,2m,3m --set services.web.deploy.replicas=1,2 --seeds 1..4 -o f.svg")
 
     out, figure = capsys.readouterr().out, Path("f.svg").read_text()
     assert len(out.splitlines()) <= 40
@@ -128,7 +126,7 @@ def test_the_managers_get_a_table_if_only_they_differ(capsys: Capture) -> None:
 
     main(
         f"sweep kills.yaml --set cluster.workers=1 --set '{pinned}' --set '{failures}' "
-        "--set cluster.managers=1,3 --service web --seeds 1..4 --figure ''"
+        "--set cluster.managers=1,3 --service web --seeds 1..4 -o ''"
     )
 
     out = " ".join(capsys.readouterr().out.split())

@@ -142,7 +142,7 @@ def test_every_command_counts_the_starts_whose_data_does_not_matter(command: Com
     Path("s.yaml").write_text(json.dumps(keys_of(services, {"crash": "workers", "mtbf": "6h", "for": "5m"})))
     count = len(swarmsim.run("s.yaml").history.data.left_behind)
 
-    lines = "run s.yaml --figure ''", "sweep s.yaml --seeds 1 -j 1 --figure ''"
+    lines = "run s.yaml -o ''", "sweep s.yaml --seeds 1 -j 1 -o ''"
     texts, (ran, swept) = zip(*(output(command, line) for line in lines), strict=True)
 
     assert count > 0
@@ -164,9 +164,9 @@ def test_every_command_gives_the_same_uptime_and_the_starts_without_data(command
     result = swarmsim.run("s.yaml")
     expected = pytest.approx(result.entry_point_uptime["port 80"]), result.starts_without_data["db"]
 
-    lines = "run s.yaml --figure '' --trace t.jsonl", "test s.yaml -j 1", "sweep s.yaml --seeds 1 -j 1 --figure ''"
+    lines = "run s.yaml -o '' --trace t.jsonl", "test s.yaml -j 1", "sweep s.yaml --seeds 1 -j 1 -o ''"
     texts, (ran, tested, swept) = zip(*(output(command, line) for line in lines), strict=True)
-    command("replay t.jsonl --html t.html")
+    command("replay t.jsonl -o t.html")
 
     mean = swept["variants"][0]["entry_points"]["port 80"]
     assert (mean["percent"]["value"], mean["starts_without_data"]) == expected
@@ -181,7 +181,7 @@ def test_every_command_gives_the_same_uptime_and_the_starts_without_data(command
 def test_sweep_shows_the_caveat_of_a_verdict(command: Command) -> None:
     Path("s.yaml").write_text(json.dumps(keys_of({"web": SITE["web"]}, NO_ROUTE[1], expect=WEB)))
 
-    text, data = output(command, "sweep s.yaml --seeds 1 -j 1 --figure ''")
+    text, data = output(command, "sweep s.yaml --seeds 1 -j 1 -o ''")
 
     assert "clients could not reach it for 1 h" in text
     assert [caveat["seed"] for caveat in data["variants"][0]["caveats"]] == [1]

@@ -78,7 +78,7 @@ def test_an_address_is_down_while_no_service_has_it(before: Data, after: Data, s
     write("old.yml", {"web": before})
     write("new.yml", after)
 
-    out = command("run old.yml --deploy new.yml@12h --set duration=1d --set 'expect=[{uptime: 99%}]' --figure ''").out
+    out = command("run old.yml --deploy new.yml@12h --set duration=1d --set 'expect=[{uptime: 99%}]' -o ''").out
 
     assert out.splitlines()[-1].startswith(state)
     assert state != "FAIL" or "turned off after `deploy`" in " ".join(out.split())
@@ -175,7 +175,7 @@ def test_only_the_assumptions_that_apply_are_listed(web: Data, workers: int, exp
         assert words in sentence
 
 
-@pytest.mark.parametrize("line", ["run --figure ''", "sweep --seeds 1 -j 1 --figure ''"])
+@pytest.mark.parametrize("line", ["run -o ''", "sweep --seeds 1 -j 1 -o ''"])
 def test_a_stand_in_that_decides_placement_is_an_assumption(line: str, command: Command) -> None:
     write("s.yml", {"web": PORT | {"environment": ["A=${OTHER}"], "deploy": {"placement": {"constraints": ["${AT}"]}}}})
 

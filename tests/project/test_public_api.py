@@ -15,7 +15,7 @@ import pytest
 import swarmsim
 from docs.generate import generate
 from docs.generate.markdown import linked
-from swarmsim._public import DESCRIPTIONS, MEMBERS, NAMES
+from docs.generate.public_names import DESCRIPTIONS, MEMBERS, NAMES
 from swarmsim.trace.events import EVENTS
 
 ROOT = Path(__file__).parents[2]
@@ -85,6 +85,14 @@ def test_a_public_package_is_an_attribute_after_a_plain_import() -> None:
     code = "import swarmsim; swarmsim.components.Placement, swarmsim.plots.replicas"
 
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
+
+
+def test_the_figures_can_be_imported_from_the_short_module() -> None:
+    from swarmsim.analysis import plots
+    from swarmsim.plots import replicas
+
+    assert replicas is plots.replicas
+    assert MODULES["swarmsim.analysis.plots"] <= set(dir(swarmsim.plots))
 
 
 def test_the_command_line_runs_as_a_module() -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import inspect
 import pydoc
 import re
-import warnings
 from datetime import timedelta
 from pathlib import Path
 from random import Random
@@ -17,8 +16,8 @@ import yaml
 
 import swarmsim
 from docs.generate import verb_methods
+from docs.generate.public_names import MEMBERS
 from swarmsim import Cluster, SwarmsimError
-from swarmsim._public import MEMBERS
 from swarmsim.runner.verb_methods import VerbMethods
 from swarmsim.scenario.language.vocabulary import VERBS
 
@@ -61,8 +60,7 @@ def test_released_names_and_keywords_work() -> None:
 
     _, _, join, crash, named, _ = swarm.export().data["timeline"]
     assert (join["as"], crash["how"], crash["for"], named["name"]) == ("manager", "process", "1m", "third")
-    assert swarm.all_names == list(swarm.engines)
-    assert swarm.settings()["seed"] == swarm.seed
+    assert swarm.names == list(swarm.engines)
 
 
 @pytest.mark.parametrize(("name", "hint"), [("create_service", "`create`"), ("graph", "help"), ("enginse", "help")])
@@ -86,15 +84,8 @@ def test_an_extra_positional_argument_gets_the_keywords() -> None:
         Cluster().partition(["m1"], ["m2", "m3"])
 
 
-@pytest.mark.parametrize(("until", "now", "count"), [(60, 60e-6, 1), (1000, 0.001, 0), ("60s", 60, 0)])
-def test_run_warns_about_a_bare_number_below_a_millisecond(until: object, now: float, count: int) -> None:
-    swarm = Cluster()
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always", UserWarning)
-        swarm.run(until)
-
-    assert swarm.now == now
-    assert [warning.filename for warning in caught if warning.category is UserWarning] == [__file__] * count
+def test_the_run_that_counts_microseconds_is_not_passed_on() -> None:
+    assert not hasattr(Cluster(), "run")
 
 
 def test_python_values_give_the_same_run_as_their_text(tmp_path: Path) -> None:

@@ -96,7 +96,7 @@ def test_a_component_may_stay_idle_if_all_expectations_say_that_nothing_happens(
     [
         ("run --out=", 1),
         ("test -j1 --seeds 1..2", 1),
-        ("sweep -j1 --seeds 1..2 --figure= --set services.web.deploy.replicas=1,2", 0),
+        ("sweep -j1 --seeds 1..2 --output= --set services.web.deploy.replicas=1,2", 0),
     ],
 )
 def test_commands_name_an_idle_component_once(

@@ -277,7 +277,7 @@ STOP = "warning: `services.web.x-sim.stop` was not used: no container of the ser
         "run --out= a.yaml",
         "run -q a.yaml",
         "test -j1 a.yaml",
-        "sweep a.yaml -j1 --seeds 1..2 --figure= --set services.web.x-sim.stop=500ms,1s,3s",
+        "sweep a.yaml -j1 --seeds 1..2 --output= --set services.web.x-sim.stop=500ms,1s,3s",
     ],
 )
 def test_commands_show_a_warning_once_and_exit_with_0(
@@ -310,7 +310,7 @@ def test_pytest_plugin_warns_if_unused_in_all_seeds(file: str) -> None:
 
 def test_sweep_names_the_variants_in_which_a_fault_had_no_effect(file: str, capsys: pytest.CaptureFixture[str]) -> None:
     setting = "timeline.second.at=10s,40s"
-    assert main(["sweep", file, "-j1", "--seeds", "1", "--figure=", "--set", setting, "--json", "r.json"]) == 0
+    assert main(["sweep", file, "-j1", "--seeds", "1", "--output=", "--set", setting, "--json", "r.json"]) == 0
 
     assert "`second` hit nothing: w1 was already off (only with 10s)" in capsys.readouterr().out
     assert [len(variant["unused"]) for variant in json.loads(Path("r.json").read_text("utf-8"))["variants"]] == [2, 1]

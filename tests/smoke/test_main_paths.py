@@ -97,7 +97,7 @@ def test_a_served_swarm_is_found_by_env_and_takes_a_fault_from_inject(command: C
     swarmsim = f"{shlex.quote(sys.executable)} -m swarmsim"
     Path("client.sh").write_text(f"{swarmsim} env w1 && {swarmsim} inject crash w1 --for 1s")
 
-    done = command("serve --managers 1 --workers 1 --paused --save saved.yaml -- sh client.sh")
+    done = command("serve --managers 1 --workers 1 --paused -o saved.yaml -- sh client.sh")
 
     assert done.code == 0, done.text
     assert "export DOCKER_HOST=" in done.out

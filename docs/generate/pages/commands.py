@@ -59,7 +59,7 @@ def _section(name: str, command: Any) -> Iterator[str]:
         is_preformatted = paragraph.startswith("\b")
         yield f"```text{paragraph[1:]}\n```" if is_preformatted else _with_code(paragraph)
     shared = [p for p in command.params if p.name in OPTIONS and p.help == OPTIONS[p.name].metadata["help"]]
-    yield _options([param for param in command.params if param not in shared and not param.hidden])
+    yield _options([param for param in command.params if param not in shared])
     if shared:
         taken = {param.name for param in command.params}
         missing = ", ".join(f"`{flags(option)[-1]}`" for option in OPTIONS if option not in taken)

@@ -9,10 +9,10 @@ from importlib import import_module
 from textwrap import indent
 from typing import Any
 
-from swarmsim._public import DESCRIPTIONS, MEMBERS, NAMES
 from swarmsim.scenario.faults import Fault
 from swarmsim.scenario.language.vocabulary import VERBS
 from ..markdown import docstring, linked, summary
+from ..public_names import DESCRIPTIONS, MEMBERS, NAMES
 
 #: Users receive or subclass these classes, so their constructors are left out.
 _BUILT_BY_SWARMSIM = {

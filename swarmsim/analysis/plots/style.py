@@ -24,7 +24,6 @@ from matplotlib.patches import Rectangle
 from matplotlib.text import Text
 from matplotlib.textpath import text_to_path
 
-from swarmsim._compat import accepts_old_names
 from swarmsim.blocks import one_line
 from swarmsim.text import printable
 
@@ -83,7 +82,6 @@ def styled(draw: Callable[P, R]) -> Callable[P, R]:
     return wrapper
 
 
-@accepts_old_names
 class Picture(Figure):
     """A figure that displays in a notebook and always saves to the same bytes. It needs no window and no pyplot."""
 

@@ -17,8 +17,6 @@ from swarmsim.scenario.files.shipped import FOLDER
 INDEX = FOLDER / "docs" / "index.md"
 #: A Markdown link to a page, such as `[Running](running.md#exit-codes)`. The groups are its title and its file.
 _LINK = re.compile(r"\[([^\]]+)\]\(([^)#]+\.md)(?:#[^)]*)?\)")
-#: The pages of earlier releases that are now sections of other pages.
-MOVED = {"import": ("stacks", "import-a-real-swarm"), "site": ("lessons", "a-static-site")}
 
 
 class ManualPage(NamedTuple):
@@ -67,7 +65,7 @@ def docs(page: Annotated[str, typer.Argument(metavar="PAGE", help="Such as runni
     paths = {entry.name: entry.path for pages in audiences.values() for entry in pages} | {"index": INDEX}
     if page:
         link = Path(page.lower().partition("#")[0].removesuffix(".md"))  # such as docs/running.md#errors
-        name = MOVED[link.name][0] if link.name in MOVED else link.name
+        name = link.name
         path = paths.get(f"{link.parent.name}/{name}") or paths.get(name) or paths.get(f"reference/{name}")
         if path is None:
             raise SwarmsimError(

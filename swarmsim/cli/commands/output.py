@@ -195,7 +195,7 @@ def figure_path(figure: str | None, out: str | None, name: str, force: bool) -> 
     If the default path cannot be written, or holds a file that must not be replaced, print a warning and return None.
     """
     if figure is not None and out is not None:
-        raise SwarmsimError("--output (or --figure) and --out cannot be used together")
+        raise SwarmsimError("--output and --out cannot be used together")
     if figure and is_file_name(figure) and not figure.lower().endswith((".svg", ".png", ".pdf")):
         hint = "a folder is named with --out, and a report with its format, such as --json"
         raise SwarmsimError(f"{figure}: a figure must end in .svg, .png or .pdf; {hint}")

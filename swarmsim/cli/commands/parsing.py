@@ -43,12 +43,12 @@ def preferred_flags(param: Any) -> list[str]:
 
 
 _LIMITS = ("--max-downtime", "--within")
-_OUTPUTS = ("-o", "--output", "--out", "--save")
+_OUTPUTS = ("-o", "--output", "--out")
 
 
 def describe_counterpart(flag: str, command: Any) -> str:
     """Say what a command has instead of another command's option, or return ""."""
-    options = {preferred_flags(param)[-1]: param for param in command.params if not getattr(param, "hidden", False)}
+    options = {preferred_flags(param)[-1]: param for param in command.params}
     if flag in _LIMITS:
         own = "".join(f"its limit is {limit}" for limit in _LIMITS if limit in options)
         return (

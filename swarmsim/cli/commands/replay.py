@@ -15,7 +15,7 @@ def replay(
     file: Annotated[str, typer.Argument(metavar="TRACE", help="A trace that `swarmsim run --trace` has written.")],
     html: Annotated[
         str | None,
-        output_option("-o", "--output", "--html", help="Where to write the page; default: TRACE.html beside it."),
+        output_option("-o", "--output", help="Where to write the page; default: TRACE.html beside it."),
     ] = None,
     force: Force = False,
 ) -> int:

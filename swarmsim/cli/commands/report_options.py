@@ -30,7 +30,7 @@ FigureFolder = Annotated[
 ]
 FigureFile = Annotated[
     str | None,
-    output_option("-o", "--output", "--figure", help=f"The figure's SVG, PNG or PDF file; {_EMPTY} for none."),
+    output_option("-o", "--output", help=f"The figure's SVG, PNG or PDF file; {_EMPTY} for none."),
 ]
 UpdateBaseline = Annotated[
     bool, typer.Option("--update-baseline", help="Create or overwrite the baseline with the current results.")

@@ -69,7 +69,7 @@ def serve(
     x_sim: XSim = None,
     allow_daemon: AllowDaemon = None,
     save: Annotated[
-        str | None, output_option("-o", "--output", "--save", help="At the end, save what happened as a scenario.")
+        str | None, output_option("-o", "--output", help="At the end, save what happened as a scenario.")
     ] = None,
     force: Force = False,
     strict: Strict = False,

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
@@ -13,7 +12,7 @@ from swarmsim.errors import ComponentMisuse, SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
 from swarmsim.text import last_line
 from .option_groups import with_overrides
-from .output import Force, Outputs, divert_text, echo, is_file_name, output_option
+from .output import Force, Outputs, echo, is_file_name, output_option
 from .progress import progress_line
 from .report_options import Strict
 from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
@@ -37,13 +36,9 @@ def shrink(
     output: Annotated[
         str | None, output_option("-o", "--output", help="Output file; default: NAME.small.yaml next to the input.")
     ] = None,
-    out: Annotated[
-        str | None,
-        typer.Option(metavar="DIR", hidden=True, callback=divert_text),  # an older option, for a file or a folder
-    ] = None,
     save: Annotated[
         bool,
-        typer.Option("--regression", "--save", help=f"Save the result in {REGRESSIONS_FOLDER} as a regression test."),
+        typer.Option("--regression", help=f"Save the result in {REGRESSIONS_FOLDER} as a regression test."),
     ] = False,
     force: Force = False,
     strict: Strict = False,
@@ -67,10 +62,9 @@ def shrink(
         raise SwarmsimError("`shrink` takes no controller: without the entries that it reacts to, a correct one fails")
     if not script and scenario.command is not None and scenario.command.run:
         raise SwarmsimError(f"{file}: fails with a command; to run it, add{script_suffix(scenario.command.run)}")
-    flags = [flag for flag, value in (("--regression", save), ("--out", out), ("--output", output)) if value]
-    if len(flags) > 1:
-        raise SwarmsimError(f"{flags[0]} and {flags[1]} cannot be used together")
-    path = _regression_path(Path(file)) if save else output or _small_path(Path(file), out)
+    if save and output:
+        raise SwarmsimError("--regression and --output cannot be used together")
+    path = _regression_path(Path(file)) if save else output or str(Path(file).with_suffix(".small.yaml"))
     outputs = Outputs({"scenario": path}, force)
     # Paths in a scenario written to a stream are relative to the current folder.
     path = path if is_file_name(path) else "-"
@@ -143,11 +137,3 @@ def _check_failure_repeats(minimal: Scenario, failure: str, is_regression: bool)
 
 def _regression_path(file: Path) -> str:
     return str(Path(REGRESSIONS_FOLDER) / (file.name if file.suffix else f"{file.name}.yaml"))
-
-
-def _small_path(file: Path, out: str | None) -> str:
-    """Return the path for `--out`, which names a folder if that folder exists or ends in a slash, and else a file."""
-    default = file.with_suffix(".small.yaml")
-    if out and (os.path.isdir(out) or out.endswith(("/", os.sep))):
-        return os.path.join(out, default.name)
-    return out or str(default)

@@ -7,13 +7,11 @@ docs/reference/scenario-keys.md is generated from the same descriptions.
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Mapping
 from typing import Any
 
 from pydantic import BaseModel
 
-from swarmsim._compat import renamed_in
 from swarmsim.api.behaviour import DURATIONS_SCHEMA
 from swarmsim.swarm.ablation import RULES
 from swarmsim.trace.recorder import describe_events
@@ -140,9 +138,6 @@ def json_schema() -> dict[str, Any]:
     def schema_of(model: type[BaseModel]) -> dict[str, Any]:
         """Return the model's schema, and move the definitions of its nested models to `defs`."""
         text = json.dumps(model.model_json_schema(by_alias=True, ref_template="#/$defs/{model}"))
-        # Keep the names under which renamed models were published.
-        for published, current in renamed_in("schema").items():
-            text = re.sub(rf'(?<=["/]){current}(?=")', published, text)
         schema: dict[str, Any] = json.loads(text, object_hook=_without_parsed_defaults)
         defs.update(schema.pop("$defs", {}))
         return schema

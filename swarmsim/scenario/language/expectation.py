@@ -5,14 +5,12 @@ from __future__ import annotations
 import builtins
 from typing import Any
 
-from swarmsim._compat import accepts_old_names
 from swarmsim.api.records import dataclass
 from swarmsim.api.values import Micros
 from .properties import LOG_KEYS, PROPERTIES, RAFT_ROLES, RECOVERY_KEYS, Need, PropertyKind
 from .time_refs import TimeRef
 
 
-@accepts_old_names
 @dataclass(frozen=True)
 class Expectation:
     """An item of `expect`, or the `when` condition of an entry (docs/scenarios.md#expectations)."""

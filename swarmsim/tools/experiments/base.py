@@ -17,7 +17,6 @@ from functools import cache, cached_property, partial
 from textwrap import wrap
 from typing import Any, NamedTuple
 
-from swarmsim._compat import accepts_old_names
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.files import shipped
 from swarmsim.scenario.loader import Scenario, load
@@ -111,7 +110,6 @@ class Experiment(ABC):
     def table(self, samples: Samples) -> ComparisonTable:
         """Compare the samples with the published results."""
 
-    @accepts_old_names
     def samples(
         self,
         runs: int | None = None,

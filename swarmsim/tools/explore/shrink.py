@@ -26,7 +26,6 @@ from dataclasses import replace
 from itertools import islice
 from typing import TYPE_CHECKING, Any, NamedTuple, SupportsIndex
 
-from swarmsim._compat import accepts_old_names
 from swarmsim.api.values import format_duration
 from swarmsim.errors import ComponentError, SwarmsimError
 from swarmsim.scenario.language.rates import RATE_KEYS
@@ -45,7 +44,6 @@ FailureSignature = tuple[str, str, str]  # state, verdict, and the signature of 
 MAX_RUNS = 1_000
 
 
-@accepts_old_names
 class Shrunk(NamedTuple):
     data: YamlDict
     result: Result  # of the smaller scenario
@@ -70,7 +68,6 @@ def failure_signature(result: Result) -> FailureSignature | None:
     return next((("UNKNOWN", verdict.name, verdict.seen) for verdict in result.untested), None)
 
 
-@accepts_old_names
 def shrink(
     scenario: Scenario | str | os.PathLike[str],
     seed: SupportsIndex | None,

@@ -28,7 +28,6 @@ from typing import Any, NamedTuple
 
 from pydantic import NonNegativeInt, TypeAdapter, ValidationError
 
-from swarmsim._compat import accepts_old_names
 from swarmsim.analysis.web.recording import Recording
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import SwarmsimError
@@ -162,7 +161,6 @@ def _modified_copy(scenario: Scenario, **changes: Any) -> Scenario:
     return scenario.but(**changes).copy_with(name=scenario.name)
 
 
-@accepts_old_names
 class Session(Viewer):
     """An interactive run. `user_actions` lists its actions, and `branches` the earlier runs that it replaced."""
 

@@ -8,8 +8,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
-from swarmsim._compat import accepts_old_names
-
 if TYPE_CHECKING:
     from swarmsim.api.values import Micros
     from swarmsim.trace.recorder import Recorded
@@ -17,7 +15,6 @@ if TYPE_CHECKING:
 T_co = TypeVar("T_co", covariant=True)
 
 
-@accepts_old_names
 class Measure(Protocol[T_co]):
     """The interface of a measure. `on_event` returns True to end the run, and `value` is read after the run."""
 
@@ -26,7 +23,6 @@ class Measure(Protocol[T_co]):
     def value(self) -> T_co: ...
 
 
-@accepts_old_names
 class Span:
     """Measures the microseconds from the latest `start` event to the first `end` event after it, or None.
 

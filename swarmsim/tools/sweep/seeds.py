@@ -14,7 +14,6 @@ from contextlib import AbstractContextManager
 from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from swarmsim._compat import method_of
 from swarmsim.scenario.options.arguments import check_callbacks, read_count, wrong_argument
 from swarmsim.scenario.options.seeds import Seeds, read_seeds
 from .measure import Measure
@@ -130,7 +129,7 @@ def _measure_events(load: ScenarioLoader, measure: Callable[..., Any], seeds: Se
     results = []
     for seed in seeds:
         instance = measure()
-        run(scenario, seed, until=method_of(instance, "Measure", "on_event"))
+        run(scenario, seed, until=instance.on_event)
         results.append(instance.value())
     return results
 

@@ -426,10 +426,6 @@ class DriverOutbox(Outbox):
     def is_slow(self, node: str) -> bool:
         return self.network.peers.is_slow(self.host.name, node)
 
-    def is_one_way(self, node: str) -> bool:
-        peers = self.network.peers
-        return peers.can_connect(self.host.name, node) and not peers.can_connect(node, self.host.name)
-
     def accept(self, sender: int, receiver: int) -> None:
         self.network.peers.accepted_at[sender, receiver] = self.now
 

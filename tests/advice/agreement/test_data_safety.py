@@ -40,7 +40,7 @@ def test_a_design_misses_a_target_if_survive_has_an_error_about_its_data(
     surveyed = survive({"web": WEB, "db": DB | keys}, f"{NODES} --failure update")
     failures = "--set 'timeline=[{kill: web, mtbf: 1d}]' --set duration=2d"
 
-    command(f"sweep site.yml {NODES} {failures} --target 90% --seeds 1..2 -j 1 --figure '' --json sweep.json")
+    command(f"sweep site.yml {NODES} {failures} --target 90% --seeds 1..2 -j 1 -o '' --json sweep.json")
 
     target = json.loads(Path("sweep.json").read_text())["variants"][0]["target"]
     assert (target["verdict"], target["reason"]) == (verdict, reason)
@@ -93,7 +93,7 @@ def test_a_second_writer_from_the_timeline_misses_a_target(command: Command, ste
     write_stack({"web": WEB, "db": DB | on(ON_M1)})
     timeline = f"--set 'timeline=[{{kill: web, mtbf: 1d}}, {{at: 1d, {step}}}]' --set duration=2d"
 
-    out = command(f"sweep site.yml {NODES} {timeline} --target 90% --seeds 1..2 -j 1 --figure ''")
+    out = command(f"sweep site.yml {NODES} {timeline} --target 90% --seeds 1..2 -j 1 -o ''")
 
     assert out.code == bool(reason)
     assert (f"Whatever the uptime, {reason}." in out.text) == bool(reason)

@@ -229,7 +229,7 @@ def test_the_html_report_and_its_replay_name_the_limitation(tmp_path: Path) -> N
     page, trace, again = tmp_path / "run.html", tmp_path / "run.jsonl", tmp_path / "again.html"
 
     main(["run", str(LIMITATIONS / "no-quorum.yaml"), "--quiet", "--html", str(page), "--trace", str(trace)])
-    main(["replay", str(trace), "--html", str(again)])
+    main(["replay", str(trace), "-o", str(again)])
 
     assert "SwarmKit limitation (no-quorum)" in page.read_text(encoding="utf-8")
     assert "SwarmKit limitation (no-quorum)" in again.read_text(encoding="utf-8")

@@ -19,7 +19,7 @@ def report(command: Command, *steps: dict[str, Any], managers: int = 1) -> str:
     web = {"image": "web:1", "deploy": {"placement": {"constraints": ["node.labels.tier == app"]}}}
     timeline = [{"at": f"{10 + 40 * i}s", **step} for i, step in enumerate(steps)]
     Path("s.yaml").write_text(json.dumps({"cluster": cluster, "services": {"web": web}, "timeline": timeline}))
-    return command("run s.yaml --figure=").text
+    return command("run s.yaml --output=").text
 
 
 def leaderless(text: str) -> str:

@@ -13,7 +13,7 @@ import swarmsim
 from swarmsim.analysis.history.missing import outage_phases
 from swarmsim.analysis.report.failures import failures_to_print, find_failures
 from swarmsim.analysis.report.page import full_lines, report_lines
-from swarmsim.cli import main
+from swarmsim.cli.app import main
 from swarmsim.errors import ScenarioError
 from swarmsim.trace.events import VoteRefused
 

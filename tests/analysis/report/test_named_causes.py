@@ -30,7 +30,7 @@ def run(capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.
         cluster = {"managers": managers, "workers": 2}
         scenario = {"cluster": cluster, "services": {"web": web}, "timeline": timeline, **keys}
         Path("s.yaml").write_text(json.dumps(scenario))
-        assert main(["run", "s.yaml", "--json", "run.json", "--figure", ""]) in (0, 1)
+        assert main(["run", "s.yaml", "--json", "run.json", "-o", ""]) in (0, 1)
         text = " ".join(capsys.readouterr().out.split())
         causes = json.loads(Path("run.json").read_text())["causes"]
         causes = [cause for cause in causes if cause["kind"] not in OF_OUTAGES]

@@ -197,7 +197,7 @@ def test_a_trace_is_not_overwritten_by_its_page(tmp_path: Path, capsys: pytest.C
     trace = tmp_path / "trace"
     assert app.main(["run", WORKER_CRASH, "--quiet", "--trace", str(trace)]) == 0
 
-    code = app.main(["replay", str(trace), "--html", str(trace)])
+    code = app.main(["replay", str(trace), "-o", str(trace)])
 
     assert code == 2
     assert "is an input of this command and is not overwritten" in capsys.readouterr().err
@@ -208,7 +208,7 @@ def test_a_trace_is_not_overwritten_by_its_page(tmp_path: Path, capsys: pytest.C
 def test_a_pass_with_a_known_limitation_is_not_green(name: str, kinds: set[str], tmp_path: Path) -> None:
     trace, report, replayed = (str(tmp_path / file) for file in ("trace.jsonl", "run.html", "replay.html"))
     assert app.main(["run", name, "--quiet", "--trace", trace, "--html", report]) == 0
-    app.main(["replay", trace, "--html", replayed])
+    app.main(["replay", trace, "-o", replayed])
 
     for page in (report, replayed):
         assert set(re.findall(r'class="badge (\w+)"', Path(page).read_text(encoding="utf-8"))) == kinds

@@ -23,10 +23,8 @@ OPTIONS_OF = {
     name: {flag: param for param in command.params if param.param_type_name == "option" for flag in param.opts}
     for name, command in app.all_commands().items()
 }
-#: Aliases that an earlier release defined, or that spell `--seed` or `--seeds` in the other way.
-ALIASES = {("shrink", "--save")} | {
-    (name, options["--seed"].opts[1]) for name, options in OPTIONS_OF.items() if "--seed" in options
-}
+#: Aliases that spell `--seed` or `--seeds` in the other way.
+ALIASES = {(name, options["--seed"].opts[1]) for name, options in OPTIONS_OF.items() if "--seed" in options}
 #: Options that do not apply, because these commands generate the failures themselves.
 INAPPLICABLE_OPTIONS = {
     "explore": {"--crash", "--mtbf", "--mttr", "--request", "--failure"},
@@ -352,10 +350,8 @@ def test_play_without_a_file_takes_overrides(command: Command, monkeypatch: pyte
     ("line", "file"),
     [
         ("run tiny.yaml -q --out out", "out/tiny-1.svg"),
-        ("run tiny.yaml -q --figure a.png", "a.png"),
+        ("run tiny.yaml -q -o a.png", "a.png"),
         ("sweep tiny.yaml --seeds 1 -j1 --out there", "there/tiny-sweep.svg"),
-        ("shrink fails.yaml --out there/", "there/fails.small.yaml"),
-        ("shrink fails.yaml --out small.yaml", "small.yaml"),
         ("shrink fails.yaml --output small.yaml", "small.yaml"),
     ],
 )

@@ -40,7 +40,7 @@ def test_explore_ends_on_the_failure_and_has_its_coverage_behind_all(capsys: pyt
 def test_sweep_ends_on_its_best_variant_and_a_run_that_failed(capsys: pytest.CaptureFixture[str]) -> None:
     path = "services.web.deploy.restart_policy.delay"
 
-    lines = lines_of(f"sweep worker-crash --set {path}=1s,30s --seeds 1..2 -j1 --figure=", capsys)
+    lines = lines_of(f"sweep worker-crash --set {path}=1s,30s --seeds 1..2 -j1 --output=", capsys)
 
     assert lines[-6].startswith(f"The median of the longest recovery time (s) is lowest with {path}=1s: ")
     assert lines[-5].startswith(f"It is highest with {path}=30s: ")

@@ -168,28 +168,13 @@ def test_a_shown_flag_has_one_meaning() -> None:
 
     assert {flag: kinds for flag, kinds in meanings.items() if len(kinds) > 1} == {}
     assert (meanings["-o"], meanings["--out"]) == ({("-o", "--output", "FILE")}, {("--out", "DIR")})
-    assert "--save" not in meanings
-
-
-@pytest.mark.parametrize(
-    ("line", "file"),
-    [
-        ("shrink fails.yaml --save", "scenarios/regressions/fails.yaml"),
-        ("shrink fails.yaml --out small.yaml", "small.yaml"),
-        ("serve tiny.yaml --save saved.yaml -- true", "saved.yaml"),
-    ],
-)
-def test_an_older_spelling_keeps_its_meaning(command: Command, line: str, file: str) -> None:
-    command(line)
-
-    assert Path(file).is_file()
 
 
 @pytest.mark.parametrize("name", [name for name in COMMANDS if any(map(is_output, OPTIONS[name]))])
 def test_a_command_without_an_output_option_names_its_own(command: Command, name: str) -> None:
     own = [preferred_flags(option)[-1] for option in shown_options(name) if is_output(option)]
 
-    for flag in {"-o", "--output", "--out", "--save"} - FLAGS[name]:
+    for flag in {"-o", "--output", "--out"} - FLAGS[name]:
         code, _, err = command(f"{name} {flag} x")
 
         assert (code, [each for each in own if f"{each} FILE" not in err]) == (2, [])

@@ -60,7 +60,7 @@ def contents() -> dict[Path, bytes]:
         "survive app.yml --fix app.yml",
         "shrink late.yaml --output late.yaml",
         "import hosts -o hosts",
-        "serve tiny.yaml --save tiny.yaml",
+        "serve tiny.yaml -o tiny.yaml",
     ],
 )
 @pytest.mark.parametrize("force", ["", "--force"])
@@ -134,8 +134,8 @@ WRITERS = {
     "test json": "test tiny.yaml -j1 --json",
     "validate json": "validate tiny.yaml --json",
     "explore json": "explore app.yml --seeds 1 -j1 --json",
-    "csv": "sweep tiny.yaml --seeds 1 -j1 --figure '' --csv",
-    "sweep json": "sweep tiny.yaml --seeds 1 -j1 --figure '' --json",
+    "csv": "sweep tiny.yaml --seeds 1 -j1 -o '' --csv",
+    "sweep json": "sweep tiny.yaml --seeds 1 -j1 -o '' --json",
     "survive html": f"{SURVIVE} --html",
     "markdown": f"{SURVIVE} --markdown",
     "survive json": f"{SURVIVE} --json",
@@ -301,7 +301,7 @@ def test_no_override_is_written_for_a_stack_that_does_not_come_up(command: Comma
 
 @pytest.mark.parametrize("kind", ["svg", "png", "pdf"])
 def test_an_earlier_figure_is_replaced(command: Command, kind: str) -> None:
-    line = f"sweep tiny.yaml --seeds 1 -j1 --figure figure.{kind}"
+    line = f"sweep tiny.yaml --seeds 1 -j1 -o figure.{kind}"
 
     assert (command(line).code, command(line).code) == (0, 0)
 
@@ -341,7 +341,7 @@ def test_a_placeholder_or_a_reformatted_report_is_replaced(tmp_path: Path, kind:
         ("test tiny.yaml --json baseline.json", b'{"seconds short": {}}'),
         ("test tiny.yaml --json search.jsonl", b'{"draws": 1, "explored": null}\n'),
         ("sweep tiny.yaml --csv prices.csv", b"item,price\n"),
-        ("sweep tiny.yaml --figure logo.png", b"\x89PNG\r\n\x1a\n"),
+        ("sweep tiny.yaml -o logo.png", b"\x89PNG\r\n\x1a\n"),
     ],
 )
 def test_a_file_that_is_not_a_report_is_not_replaced(command: Command, line: str, data: bytes) -> None:
@@ -354,11 +354,11 @@ def test_a_file_that_is_not_a_report_is_not_replaced(command: Command, line: str
     assert "and is not overwritten" in err
 
 
-def test_a_glob_after_html_does_not_replace_the_first_trace(command: Command) -> None:
+def test_a_glob_after_output_does_not_replace_the_first_trace(command: Command) -> None:
     command("run tiny.yaml -q --trace a.jsonl")
     Path("b.jsonl").write_bytes(Path("a.jsonl").read_bytes())
 
-    assert command("replay --html a.jsonl b.jsonl").code == 2
+    assert command("replay -o a.jsonl b.jsonl").code == 2
     assert Path("a.jsonl").read_bytes() == Path("b.jsonl").read_bytes()
 
 
@@ -478,7 +478,7 @@ def test_an_input_is_tracked_by_every_enclosing_block() -> None:
 
 def test_a_sweep_replaces_a_csv_file_with_other_settings_and_measures(command: Command) -> None:
     Path("own.py").write_text("def one(result):\n    return 1\n")
-    line = "sweep tiny.yaml --seeds 1 -j1 --figure '' --csv r.csv"
+    line = "sweep tiny.yaml --seeds 1 -j1 -o '' --csv r.csv"
 
     assert command(f"{line} --set cluster.managers=1,3").code == 0
     Path("r.csv").write_text(Path("r.csv").read_text(), encoding="utf-8-sig")

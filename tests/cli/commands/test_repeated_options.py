@@ -11,7 +11,7 @@ from tests.support.command import Command
 
 
 @pytest.mark.parametrize("seeds", ["--seed 7 --seed 1", "--seed=1 --seeds 7", "--seeds 1,7,7"])
-@pytest.mark.parametrize("line", ["test tiny.yaml", "sweep tiny.yaml --figure ''"])
+@pytest.mark.parametrize("line", ["test tiny.yaml", "sweep tiny.yaml -o ''"])
 def test_every_seed_is_run(command: Command, line: str, seeds: str) -> None:
     assert command(f"{line} -j1 {seeds} --json r.json")[::2] == (0, "")
 

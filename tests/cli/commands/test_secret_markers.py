@@ -146,7 +146,7 @@ COMMANDS = [
         f"sweep scenario.yaml {CRASH} --seeds 1 --jobs 1 --out out --json j.json --log scenario-log": 0,
     },
     {f"explore scenario.yaml --seeds 1..20 --first -j 1 --without restart-delay --out out --log log {REPORTS}": 1},
-    {f"shrink s.yml {GIVEN} {CRASH} -o small.yaml": 0, f"shrink s.yml {GIVEN} {CRASH} --out out/": 0},
+    {f"shrink s.yml {GIVEN} {CRASH} -o small.yaml": 0, f"shrink s.yml {GIVEN} {CRASH} -o out/s.small.yaml": 0},
     {f"serve s.yml {GIVEN} -o session.yaml {PYTHON} 0": 0, f"serve s.yml {GIVEN} {PYTHON} 1": 1},
     {"explore scenario.yaml --seeds 1..2 --first -j 1 -- false": 1},
 ]

@@ -54,7 +54,7 @@ def test_play_starts_from_the_run_that_the_options_describe(command: Command, mo
 def test_shrink_saves_a_stack_and_its_options_as_a_standalone_failing_scenario(command: Command) -> None:
     options = "--env TAG=1 --managers 1 --workers 1 --missing api:1"
 
-    shrunk = command(f"shrink needs-tag.yml {options} --out kept/small.yaml")
+    shrunk = command(f"shrink needs-tag.yml {options} -o kept/small.yaml")
 
     assert shrunk.code == 0
     assert command("run kept/small.yaml -q").code == 1

@@ -34,7 +34,7 @@ services:
   db: {image: db, deploy: {placement: {constraints: [node.hostname == m1]}}}
 timeline: [{at: 5s, request: web, rate: 10/s, to: w1}, {at: 6s, crash: m1, for: 15s}]
 """
-SWEEP = "sweep crash.yaml --figure '' --set services.web.deploy.replicas=4,8"
+SWEEP = "sweep crash.yaml -o '' --set services.web.deploy.replicas=4,8"
 
 
 @pytest.fixture(autouse=True)
@@ -100,7 +100,7 @@ def test_runs_that_never_recover_are_counted_and_shown(capsys: pytest.CaptureFix
 @pytest.mark.slow
 def test_the_command_of_a_row_repeats_its_worst_run(capsys: pytest.CaptureFixture[str]) -> None:
     options = "--crash w1@40s+1s --set cluster.managers=5"
-    main(f"sweep crash.yaml {options} --figure '' --seeds 1..4 --measure leaderless --csv c --all")
+    main(f"sweep crash.yaml {options} -o '' --seeds 1..4 --measure leaderless --csv c --all")
 
     worst = max(rows("c"), key=lambda row: float(row["leaderless"]))["seed"]
     assert f"swarmsim run crash.yaml {options} --seed {worst}\n" in capsys.readouterr().out
@@ -109,7 +109,7 @@ def test_the_command_of_a_row_repeats_its_worst_run(capsys: pytest.CaptureFixtur
 @pytest.mark.slow
 def test_a_user_function_can_be_a_measure_and_changing_it_invalidates_the_log() -> None:
     Path("mine.py").write_text("def twice(result):\n    return 2 * result.seed\ndef nothing(result):\n    pass\n")
-    command = "sweep crash.yaml --figure '' --seeds 3..4 --csv c --measure"
+    command = "sweep crash.yaml -o '' --seeds 3..4 --csv c --measure"
 
     assert main(f"{command} mine:twice --log log") == 0
     assert [row["twice"] for row in rows("c")] == ["6", "8"]
@@ -133,7 +133,7 @@ def test_python_gets_a_dataframe_and_can_limit_the_measures_to_one_service() -> 
 
 
 def test_lost_requests_are_not_reported_if_no_request_was_sent(capsys: pytest.CaptureFixture[str]) -> None:
-    main("sweep crash.yaml --figure '' --seeds 1 --set timeline.request=null")
+    main("sweep crash.yaml -o '' --seeds 1 --set timeline.request=null")
 
     out = capsys.readouterr().out
     assert "No requests were sent" in out

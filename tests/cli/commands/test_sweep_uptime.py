@@ -23,7 +23,7 @@ services: {web: {image: web}}
 duration: 1h
 timeline: [{crash: workers, mtbf: 10m, mttr: 1m}]
 """
-SWEEP = "sweep rates.yaml --figure '' -j 1"
+SWEEP = "sweep rates.yaml -o '' -j 1"
 Capture = pytest.CaptureFixture[str]
 
 
@@ -94,7 +94,7 @@ def test_a_run_that_ends_early_is_reported_with_its_command(monkeypatch: pytest.
 def test_a_short_outage_in_a_year_is_not_rounded_away(capsys: Capture) -> None:
     Path("year.yaml").write_text(SCENARIO.replace("1h", "365d").replace("mtbf: 10m, mttr: 1m", "at: 1m, for: 1s"))
 
-    main("sweep year.yaml --seeds 1 --measure uptime --csv c --figure f.svg")
+    main("sweep year.yaml --seeds 1 --measure uptime --csv c -o f.svg")
 
     out = capsys.readouterr().out
     assert re.search(r"worst\n +99\.9999\d+ +99\.9999\d+\n", out)

@@ -310,7 +310,7 @@ def test_a_worker_that_lacks_a_module_is_named(
 
 @pytest.mark.slow
 def test_sweep_on_a_cluster_matches_a_local_sweep_after_the_measure_changes(folder: Path, address: str) -> None:
-    arguments = ["sweep", "shop.yml", "--set", "cluster.workers=1,2", "--seeds", "1..2", "--figure", ""]
+    arguments = ["sweep", "shop.yml", "--set", "cluster.workers=1,2", "--seeds", "1..2", "-o", ""]
     arguments += ["--measure", "starts,own_measure:value", "--csv"]
     for value in ("1", "result.seed"):
         (folder / "own_measure.py").write_text(f"def value(result): return {value}")
@@ -327,7 +327,7 @@ def test_faults_at_a_rate_give_the_same_rows_with_any_jobs_and_on_a_cluster(fold
         "cluster: {managers: 1, nodes: {m1: {availability: drain}}}\nservices: {web: {image: web}}\n"
         "duration: 1h\ntimeline: [{crash: workers, mtbf: 15m, mttr: 1m}]\n"
     )
-    arguments = ["sweep", "rates.yaml", "--set", "cluster.workers=1,2", "--seeds", "1..3", "--figure", ""]
+    arguments = ["sweep", "rates.yaml", "--set", "cluster.workers=1,2", "--seeds", "1..3", "-o", ""]
     reports = set()
     for where in (["--jobs", "1"], ["--jobs", "3"], ["--dask", address]):
         assert app.main([*arguments, "--json", "rates.json", *where]) == 0

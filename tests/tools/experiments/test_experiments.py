@@ -366,11 +366,9 @@ def test_wheel_installs_scenarios_and_docs_at_the_expected_paths() -> None:
     assert {ROOT / a: ROOT / b for a, b in installed.items()} == {ROOT / name: INSTALLED / name for name in shipped}
 
 
-@pytest.mark.parametrize("keyword", ["progress", "told"])
-def test_progress_is_reported_under_the_current_and_the_old_keyword(keyword: str) -> None:
+def test_progress_is_reported_for_each_curve() -> None:
     calls: list[tuple[str, int, int]] = []
-    keywords: dict[str, Any] = {keyword: lambda *call: calls.append(call)}
 
-    EXPERIMENTS["V6"].samples(2, only=["3 managers"], workers=1, **keywords)
+    EXPERIMENTS["V6"].samples(2, only=["3 managers"], workers=1, progress=lambda *call: calls.append(call))
 
     assert calls == [("3 managers", 2, 2)]

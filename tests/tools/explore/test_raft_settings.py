@@ -241,8 +241,8 @@ def test_schema_has_the_raft_and_link_keys() -> None:
 
     cluster = schema["properties"]["cluster"]["properties"]
     assert {"raft", "only", "network"} <= set(cluster)
-    assert {"rules", "tick", "election", "behind", "fsync"} <= set(schema["$defs"]["RaftWords"]["properties"])
-    assert {"nodes", "peers", "latency"} <= set(schema["$defs"]["LinkWords"]["properties"])
+    assert {"rules", "tick", "election", "behind", "fsync"} <= set(schema["$defs"]["RaftSettings"]["properties"])
+    assert {"nodes", "peers", "latency"} <= set(schema["$defs"]["LinkConfig"]["properties"])
 
 
 # ---- network ---------------------------------------------------------------------------------------------

@@ -99,7 +99,7 @@ def test_invariant_violation_is_saved_as_a_regression_that_fails_until_fixed(
     assert app.main(["explore", "--without", "restart-delay", "--first"]) == 1
     (path,) = Path("out").iterdir()
 
-    assert app.main(["shrink", str(path), "--save"]) == 0
+    assert app.main(["shrink", str(path), "--regression"]) == 0
 
     capsys.readouterr()
     assert app.main(["test", "scenarios/regressions"]) == 1

@@ -166,8 +166,8 @@ def test_command_writes_a_scenario_that_fails_without_options(file: Path, capsys
     ("arguments", "message"),
     [
         (["fine.yaml"], "fine.yaml: does not fail with seed 1; use --seed to give a seed that fails"),
-        (["big.yaml", "--out", "fine.yaml"], "fine.yaml: already exists and is not overwritten"),
-        (["big.yaml", "--out", "fine.yaml/x.yaml"], "fine.yaml/x.yaml: cannot be written"),
+        (["big.yaml", "-o", "fine.yaml"], "fine.yaml: already exists and is not overwritten"),
+        (["big.yaml", "-o", "fine.yaml/x.yaml"], "fine.yaml/x.yaml: cannot be written"),
         (["nowhere.yaml"], "nowhere.yaml: no such file"),
     ],
 )

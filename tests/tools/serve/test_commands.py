@@ -121,7 +121,7 @@ def test_a_failed_env_does_not_leave_the_shell_on_its_old_daemon(sh: Shell) -> N
 @pytest.mark.slow
 def test_ctrl_c_removes_the_sockets_and_saves(sh: Shell) -> None:
     folder = Path(os.environ["XDG_RUNTIME_DIR"]) / "my sockets"
-    with sh.serving(f"swarmsim serve --paused --socket-dir '{folder}' --save saved.yaml") as server:
+    with sh.serving(f"swarmsim serve --paused --socket-dir '{folder}' -o saved.yaml") as server:
         assert sh('eval "$(swarmsim env w2)"; echo $DOCKER_HOST')[1] == f"unix://{folder}/w2.sock\n"
         assert "already running" in sh(f"swarmsim serve --socket-dir '{folder}'")[1]
         assert sh("swarmsim inject crash w2 --for 30s")[1].endswith("crash w2 for 30s\n")
