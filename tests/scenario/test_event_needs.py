@@ -169,7 +169,7 @@ def test_an_event_is_counted_after_the_first_hour_of_a_long_fault(event: str) ->
 def test_a_sweep_simulates_the_gossip_that_a_file_counts(event: str, expected: bool) -> None:
     scenario = build({"cluster": SWARM, "timeline": [{"at": "10s", "crash": "w1"}]}, {"event": event, "count": 0})
 
-    assert swarmsim.sweep(scenario, [1, 2], lambda result: not failed(result), workers=1) == [expected, expected]
+    assert swarmsim.sweep(scenario, [1, 2], lambda result: not failed(result), jobs=1) == [expected, expected]
 
 
 @pytest.mark.parametrize(

@@ -106,7 +106,7 @@ CALLS = {
     "load": ({"path": "shop"}, "more crash mtbf set without prune"),
     "run": ({"scenario": SCENARIO}, "seed verbose until on_event components gossip strict"),
     "run_grid": ({"scenario": SCENARIO, "axes": {}, "seeds": [1], "jobs": 1}, "measures service log"),
-    "sweep": ({"scenario": SCENARIO, "seeds": [1], "measure": bool}, "pool workers progress"),
+    "sweep": ({"scenario": SCENARIO, "seeds": [1], "measure": bool}, "pool jobs progress"),
     "crash_points": ({"scenario": SCENARIO}, "seed components strict max_points jobs"),
     "shrink": ({"scenario": SCENARIO, "seed": 1}, "progress strict"),
 }

@@ -36,7 +36,7 @@ def experiment(
     for selected in chosen:
         with progress_line() as show:
             samples = selected.samples(
-                runs, workers=jobs, progress=lambda curve, done, total: show(f"{curve}: {done} of {total} runs")
+                runs, jobs=jobs, progress=lambda curve, done, total: show(f"{curve}: {done} of {total} runs")
             )
         table = selected.table(samples)
         if selected is not chosen[0]:

@@ -73,7 +73,7 @@ class Curve(NamedTuple):
     run_fraction: float = 1.0  # the fraction of the requested runs to do; some published curves have fewer trials
 
     def sample(self, seeds: Sequence[int], pool: Executor | None, progress: Progress | None) -> list[Any]:
-        return sweep(self.scenario, seeds, self.measure, pool=pool, workers=1, progress=progress)
+        return sweep(self.scenario, seeds, self.measure, pool=pool, jobs=1, progress=progress)
 
 
 class FunctionCurve(NamedTuple):
@@ -84,7 +84,7 @@ class FunctionCurve(NamedTuple):
     run_fraction: float = 1.0
 
     def sample(self, seeds: Sequence[int], pool: Executor | None, progress: Progress | None) -> list[Any]:
-        return map_seeds(partial(_run_seeds, self.run), seeds, pool=pool, workers=1, progress=progress)
+        return map_seeds(partial(_run_seeds, self.run), seeds, pool=pool, jobs=1, progress=progress)
 
 
 def _run_seeds(run: Callable[[int], Any], seeds: Sequence[int]) -> list[Any]:
@@ -115,15 +115,15 @@ class Experiment(ABC):
         runs: int | None = None,
         *,
         only: Sequence[str] = (),
-        workers: int | None = None,
+        jobs: int | None = None,
         progress: CurveProgress | None = None,
     ) -> dict[str, list[Any]]:
         """Run the curves, or just those named in `only`, and return their measurements in seed order.
 
-        `workers` is the number of processes, as in `sweep`.
+        `jobs` is the number of processes, as in `sweep`.
         """
         samples: dict[str, list[Any]] = {}
-        with nullcontext() if workers == 1 else workers_pool(workers) as pool:
+        with nullcontext() if jobs == 1 else workers_pool(jobs) as pool:
             for i, curve in enumerate(self.curves):
                 if only and curve.name not in only:
                     continue

@@ -37,7 +37,7 @@ def sweep(
     measure: Factory[T] | Callable[[Result], T],
     *,
     pool: Executor | None = None,
-    workers: int | None = None,
+    jobs: int | None = None,
     progress: Progress | None = None,
 ) -> list[T]:
     """Run the scenario with each seed, and return the measured values in the order of the seeds.
@@ -45,13 +45,13 @@ def sweep(
     `scenario` may also be a file or an example. `seeds` are integers, or text such as "1..100". `measure` is a function
     of a `Result`, or a class or function without arguments that creates a `Measure` for each run.
 
-    `pool` is an executor to reuse, such as a `ProcessPoolExecutor`. Otherwise `workers` processes are started, by
-    default one per processor. With `workers=1`, everything runs in this process.
+    `pool` is an executor to reuse, such as a `ProcessPoolExecutor`. Otherwise `jobs` processes are started, by
+    default one per processor. With `jobs=1`, everything runs in this process.
     """
     from swarmsim.scenario.run_spec import read_scenario
 
     scenario = read_scenario(scenario)
-    workers = None if workers is None else read_count(workers, "workers")
+    jobs = None if jobs is None else read_count(jobs, "jobs")
     check_callbacks(progress=progress)
     if pool is not None and not hasattr(pool, "submit"):
         raise wrong_argument("pool", pool, "an executor")
@@ -66,7 +66,7 @@ def sweep(
         work = partial(_measure_results, load, measure)
     else:
         raise wrong_argument("measure", measure, "a function of a Result, or a function that creates a Measure")
-    return map_seeds(work, read_seeds(seeds), pool=pool, workers=workers, progress=progress, loaders=[load])
+    return map_seeds(work, read_seeds(seeds), pool=pool, jobs=jobs, progress=progress, loaders=[load])
 
 
 def _takes_arguments(function: Any, count: int) -> bool:
@@ -84,7 +84,7 @@ def map_seeds(
     seeds: Sequence[int],
     *,
     pool: Executor | None = None,
-    workers: int | None = None,
+    jobs: int | None = None,
     progress: Progress | None = None,
     loaders: Sequence[ScenarioLoader] = (),
 ) -> list[T]:
@@ -93,8 +93,8 @@ def map_seeds(
     from swarmsim.runner.batch.processes import available_processors
 
     chunks = [seeds[i : i + CHUNK_SIZE] for i in range(0, len(seeds), CHUNK_SIZE)]
-    in_process = pool is None and min(workers or available_processors(), len(chunks)) <= 1
-    jobs = workers if pool is None else getattr(pool, "_max_workers", None)
+    in_process = pool is None and min(jobs or available_processors(), len(chunks)) <= 1
+    jobs = jobs if pool is None else getattr(pool, "_max_workers", None)
     if in_process:
         outputs: Iterable[list[T]] = map(work, chunks)
     else:
@@ -112,11 +112,11 @@ def _raise_worker_died(seeds: Sequence[int]) -> list[Any]:
     raise RuntimeError(f"the process that ran seeds {seeds[0]} to {seeds[-1]} died repeatedly. {hint}")
 
 
-def workers_pool(workers: int | None = None) -> AbstractContextManager[Executor]:
+def workers_pool(jobs: int | None = None) -> AbstractContextManager[Executor]:
     """Return a pool of processes that several sweeps can use in turn."""
     from swarmsim.runner.batch.processes import available_processors, worker_pool
 
-    return worker_pool(workers or available_processors())
+    return worker_pool(jobs or available_processors())
 
 
 # ---- in a worker -----------------------------------------------------------------------------------------

@@ -39,7 +39,7 @@ ROOT = Path(__file__).parents[3]
 
 
 def sampled(id: str, runs: int, *curves: str) -> dict[str, list[Any]]:
-    return EXPERIMENTS[id].samples(runs, only=curves, workers=1)
+    return EXPERIMENTS[id].samples(runs, only=curves, jobs=1)
 
 
 def scenarios(id: str) -> list[Scenario]:
@@ -156,7 +156,7 @@ def test_v4_split_votes_persist_without_random_timeouts() -> None:
     """For 150-150 the paper reports "consistently more than ten seconds". This test has time for only three."""
     curve = next(c for c in EXPERIMENTS["V4"].curves if isinstance(c, Curve) and c.name == figure_16.TIED)
 
-    times = sweep(curve.scenario.but(duration="3s"), range(1, 5), curve.measure, workers=1)
+    times = sweep(curve.scenario.but(duration="3s"), range(1, 5), curve.measure, jobs=1)
 
     assert times == [None] * 4
 
@@ -305,7 +305,7 @@ def test_command_prints_the_table_and_passes_if_its_criteria_hold(
         "A title", ("curve", "ours"), (("one", "1"),), (Criterion("all is well", True),), ("fitted",)
     )
     monkeypatch.setattr(wan.Wan, "table", lambda self, samples: held)
-    monkeypatch.setattr(wan.Wan, "samples", lambda self, runs, workers, progress: {"one": [runs]})
+    monkeypatch.setattr(wan.Wan, "samples", lambda self, runs, jobs, progress: {"one": [runs]})
 
     assert app.main(["experiment", "v2", "--runs", "5"]) == 0
     out = capsys.readouterr().out
@@ -324,7 +324,7 @@ def test_gossip_runs_all_its_parts(capsys: pytest.CaptureFixture[str], monkeypat
     for id, experiment in EXPERIMENTS.items():
         table = ComparisonTable(f"About {id}", ("curve",), (), (Criterion("all is well", id != "gossip-latency"),))
         monkeypatch.setattr(type(experiment), "table", lambda self, samples, table=table: table)
-        monkeypatch.setattr(type(experiment), "samples", lambda self, runs, workers, progress: {})
+        monkeypatch.setattr(type(experiment), "samples", lambda self, runs, jobs, progress: {})
 
     assert app.main(["experiment", "gossip"]) == 1
     out = capsys.readouterr().out
@@ -369,6 +369,6 @@ def test_wheel_installs_scenarios_and_docs_at_the_expected_paths() -> None:
 def test_progress_is_reported_for_each_curve() -> None:
     calls: list[tuple[str, int, int]] = []
 
-    EXPERIMENTS["V6"].samples(2, only=["3 managers"], workers=1, progress=lambda *call: calls.append(call))
+    EXPERIMENTS["V6"].samples(2, only=["3 managers"], jobs=1, progress=lambda *call: calls.append(call))
 
     assert calls == [("3 managers", 2, 2)]

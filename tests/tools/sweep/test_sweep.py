@@ -20,7 +20,7 @@ DOWNTIME = partial(Span, HostCrashed, BecameLeader)
 
 
 def test_each_seed_gets_the_measure_of_its_own_run() -> None:
-    measures = sweep(ELECTION, [7, 3], DOWNTIME, workers=1)
+    measures = sweep(ELECTION, [7, 3], DOWNTIME, jobs=1)
 
     for seed, took in zip([7, 3], measures, strict=True):
         trace = swarmsim.run(ELECTION, seed).trace
@@ -32,10 +32,15 @@ def test_each_seed_gets_the_measure_of_its_own_run() -> None:
 def test_results_do_not_depend_on_the_number_of_processes() -> None:
     seeds = range(1, 2 * CHUNK_SIZE + 4)
 
-    alone, together = sweep(ELECTION, seeds, DOWNTIME, workers=1), sweep(ELECTION, seeds, DOWNTIME, workers=2)
+    alone, together = sweep(ELECTION, seeds, DOWNTIME, jobs=1), sweep(ELECTION, seeds, DOWNTIME, jobs=2)
 
     assert alone == together
     assert len(set(alone)) > CHUNK_SIZE
+
+
+def test_processes_are_not_called_workers_as_nodes_are() -> None:
+    with pytest.raises(TypeError, match="workers"):
+        sweep(ELECTION, [1], DOWNTIME, workers=1)  # type: ignore[call-arg]
 
 
 def test_pool_can_be_reused_for_several_sweeps() -> None:
@@ -50,7 +55,7 @@ def test_pool_can_be_reused_for_several_sweeps() -> None:
 def test_progress_is_reported_after_each_chunk() -> None:
     reports: list[tuple[int, int]] = []
 
-    sweep(ELECTION, range(1, CHUNK_SIZE + 3), DOWNTIME, workers=1, progress=lambda done, of: reports.append((done, of)))
+    sweep(ELECTION, range(1, CHUNK_SIZE + 3), DOWNTIME, jobs=1, progress=lambda done, of: reports.append((done, of)))
 
     assert reports == [(CHUNK_SIZE, CHUNK_SIZE + 2), (CHUNK_SIZE + 2, CHUNK_SIZE + 2)]
 
