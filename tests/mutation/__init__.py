@@ -1,4 +1,16 @@
-"""Plants small mistakes in the source, and reports those that no quick test finds (CONTRIBUTING.md).
+r"""Plants small mistakes in the source, and reports those that no quick test finds (CONTRIBUTING.md).
+
+One at a time, it shifts or negates each comparison, drops the last operand of each `and` and `or`, and deletes each
+call. Digests and golden files do not count as tests. Without `--tests`, it uses all quick tests of the core.
+
+This measures the regression suite, in about 20 minutes. `--only FILE` repeats the survivors of an earlier output.
+
+    .venv/bin/python -m tests.mutation --seconds 90 \
+        swarmsim/swarm/manager/orchestrator/{restart,update,replicated,global_service,job}.py \
+        swarmsim/swarm/manager/orchestrator/{task_reaper,constraint_enforcer,task_init}.py \
+        swarmsim/swarm/manager/{scheduler/{scheduler,filters},dispatcher/{dispatcher,assignments}}.py \
+        swarmsim/swarm/manager/allocator/{allocator,ports}.py swarmsim/swarm/agent/{agent,worker,controller}.py \
+        --tests tests/mutation/suite.py
 
 `mistakes` lists and plants them, and `plugin` runs the tests. No file is changed: a mistake exists only in the memory
 of a forked process, so a test that starts a new Python cannot find it.

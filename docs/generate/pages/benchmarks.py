@@ -19,6 +19,22 @@ TERMS = {
     "one by one": "tasks without a spec version, which are placed separately, as in SwarmKit's benchmark",
 }
 
+SKIPPED = """\
+## Skipped elections
+
+A long run [skips the time](../performance.md#what-makes-a-run-slow) in which managers are off or nodes are cut off,
+once the swarm has settled. Settling takes two simulated minutes without a quorum, and about one after a partition.
+The terms still grow at the right rate, so a manager that was cut off deposes the leader when it returns. The skipped
+elections are not in the trace or the timeline. None are skipped if the file asks for a term or a Raft role, so such
+a condition can change the digest."""
+
+MANY_FAILURES = """\
+## Many failures
+
+If an expectation's `after` names an entry with `mtbf`, swarmsim compares each failure with each outage, which is
+slow beyond a few hundred failures. A single manager that keeps crashing is slow too, because each restart replays
+its log."""
+
 
 def page() -> Iterator[str]:
     yield "# Benchmarks"
@@ -37,3 +53,5 @@ def page() -> Iterator[str]:
         yield from measured_table(title, "" if method == previous else method, **section)
         previous = method
     yield from other_figures(FOLDER)
+    yield SKIPPED
+    yield MANY_FAILURES

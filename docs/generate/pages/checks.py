@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from swarmsim.analysis.checks import cause, related
 from swarmsim.analysis.checks.convergence.bound import PARTS
 from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.checks.violation import JSON_KEYS
@@ -42,6 +43,74 @@ An entry point that misses the limit only through a guessed dependency is UNKNOW
 
 Without `duration` or `until`, a service that stays down fails. If it recovers but misses the limit, or its containers
 keep exiting, the verdict is UNKNOWN, until you add `duration`."""
+
+END_RULES = """\
+## The end of a run
+
+A run [without `duration`](../checks.md#when-a-run-ends) does not wait for the following, so set a `duration` if you
+want to watch them:
+
+- activity that never stops, such as a crash loop after its first crash, the later exits of a service with a `run`
+  time, a lossy link, a client's requests or your component's timers;
+- housekeeping, such as certificates that expire, or tasks that are orphaned after a day;
+- a node that has not reconnected after ten minutes, and other work that takes more than a week, except a release's
+  first crash while no other release is crashing.
+
+An upper limit on a [count](../scenarios.md#count-events) is UNKNOWN if such a run ends while the next counted event
+is due. Give the count an `until`, or set a `duration`."""
+
+HARM_RULES = """\
+## Rules for harm
+
+- `convergence: waived` accepts all [harm](../checks.md#harm) except harm to data, and `checks: invariants` accepts
+  all.
+- A count accepts harm only if it covers the end of the run, has no `nodes` or `per`, and is more than an upper limit
+  such as `..1`.
+- Harm to data counts if [`survive`](../survive.md#errors-and-warnings) would call it an error.
+- A finished one-off task is no harm, nor is a container that exits with 0 and will be started again. A global
+  service needs no replica on a node that is DOWN.
+- The run waits for a version's first crash if that is due within ten minutes, and for routes that gossip is about to
+  restore. If `duration` cuts off that wait or the fault, the verdict is UNKNOWN.
+- It is also UNKNOWN if you gave no nodes, and other nodes might have avoided the harm.
+- Harm does not change the [outcome](../checks.md#outcomes)."""
+
+HELD_RULES = """\
+## Conditions that already held
+
+A condition that [was true before `after`](../checks.md#expectations-that-prove-nothing) is judged by what it does
+next:
+
+| Before the deadline, it | `within` | `reached_within` |
+|---|---|---|
+| becomes false, and true again | is judged from then on | is judged from then on |
+| becomes false, and stays false | FAIL | UNKNOWN |
+| is never false, except through a later entry | PASS, if an entry hit its subject and it stays true | UNKNOWN |
+
+For example, `running: 6..` is never false during a partition, because it counts the containers on both sides. The
+service did have an outage that the condition could not see, so that `within` is UNKNOWN instead of PASS. Use
+`restored_within` there."""
+
+CAUSE_RULES = """\
+Sets of entries are tried only if no single one helps. A removal must help with the run's own seed, and with another
+failing seed if the next ten have any. Only `--all`, `why`, JSON and Python show every result.
+
+If the search gives up, `--all` prints a `why` command that tries for longer. A run with a crash point or your own
+program gets no tested cause, nor does a file of the regression suite under `test`."""
+
+BROKEN_RULES = """\
+## Broken rules in a test
+
+To find the [invariants that broke](../ci.md#what-test-prints),
+`test` repeats a failed run with the invariants, unless it is very long or runs your program. That
+changes no verdict. If no invariant broke, a file of the [regression suite](../components.md#the-regression-suite)
+names its rule of orchestration, and the order is then only a guess. The JSON and JUnit reports have every failure."""
+
+SKIPPED_FILES = """\
+## Skipped files of the regression suite
+
+A file is [skipped](../components.md#the-regression-suite) if a component changes a choice that it pins. If all files
+are skipped, the result is UNKNOWN. A dispatcher of your own needs every heartbeat, so `test` does not run the pinned
+files of an hour or more with it."""
 
 
 def page() -> Iterator[str]:
@@ -87,6 +156,7 @@ def page() -> Iterator[str]:
 
     yield "## Why a service cannot be satisfied"
     yield "These reasons are checked against the specs and the nodes, and never taken from the scheduler's message."
+    yield "A one-off or periodic task that exits with 0 is no reason, except with `checks: invariants`."
     yield table(("reason", "condition"), ((f"`{reason.name}`", reason.summary) for reason in REASONS))
 
     yield "## Violations as data"
@@ -94,3 +164,14 @@ def page() -> Iterator[str]:
     yield table(("field", "contents"), ((f"`{key}`", text) for key, text in JSON_KEYS.items()))
     yield "A run's `findings` include explained problems too. Each adds the `name` of its reason, and its `outcome`:"
     yield table(("outcome", "JSON value"), ((outcome.label, f"`{outcome.value}`") for outcome in Outcome))
+    yield END_RULES
+    yield HARM_RULES
+    yield HELD_RULES
+    yield "## The search for a cause"
+    yield details(cause)
+    yield CAUSE_RULES
+    yield "## Related entries"
+    yield details(related)
+    yield details(related.to_service)
+    yield BROKEN_RULES
+    yield SKIPPED_FILES

@@ -12,6 +12,34 @@ from swarmsim.cli.commands.parsing import SCRIPT_COMMANDS, preferred_flags
 from swarmsim.scenario.options.overrides import OPTIONS, STACK_OPTIONS, flags
 from ..markdown import table
 
+WINDOWS = """\
+## Windows shells
+
+On Windows, swarmsim expands patterns such as `scenarios/*.yaml` itself. It prints commands with double quotes and
+forward slashes, which suit both `cmd.exe` and PowerShell, with these limits:
+
+- An argument that contains `${`, `$(` or a backtick is quoted only for PowerShell. Commands that use `$(docker ...)`
+  do not work in `cmd.exe` either.
+- PowerShell before 7.3 drops empty arguments, and double quotes within an argument. Write `--out=` for `--out ""`.
+- PowerShell splits an argument that begins with punctuation and has `$NAME` or two `%`. Retype it in single quotes.
+- PowerShell needs `&` before a program whose path is in quotes.
+- Redirected output uses the system's code page, and replaces other characters. Set `PYTHONUTF8` to `1` for UTF-8."""
+
+STAND_INS = """\
+## Stand-ins
+
+Without [`--stand-in` or `--stand-in-env`](../stacks.md#variables-and-secrets), it matters whether the stack file
+loads:
+
+- **If it loads**, its unset variables are empty, as in `docker stack deploy`, and you get a warning. For example,
+  `${ROOT}/data` becomes `/data`, and the run can pass. `run` stops only for an empty placement constraint.
+- **If it does not load**, `run` uses such *stand-ins* by itself, and names them beside its result. It stops instead
+  if an unset variable decides replicas, mode, placement, resources, a policy, a volume's source, or more of an image
+  than its registry and tag.
+
+A missing file can hide a dependency, so other commands use stand-ins only if you give the option. The same goes for
+a run with expectations or `--strict`. The error shows the command to copy."""
+
 
 def page() -> Iterator[str]:
     commands = all_commands()
@@ -48,6 +76,8 @@ def page() -> Iterator[str]:
         "Files are replaced atomically, and missing folders are created. Output to a pipe or to "
         "`$GITHUB_STEP_SUMMARY` is appended."
     )
+    yield WINDOWS
+    yield STAND_INS
 
 
 def _section(name: str, command: Any) -> Iterator[str]:

@@ -30,6 +30,93 @@ _POLICIES = {
     "unknown": "Every new tag is listed as not checked. This also applies to all other images that have data.",
 }
 
+SHAPES = """\
+## Shapes
+
+Unless you give your nodes, `survive` and `plan` try [one node and several](../survive.md#one-node-or-several). If a
+service is tied to managers, they also try one manager with workers. Findings on that third shape never fail the
+command.
+
+The report is about one node, unless the files suggest several: the stack does not fit on one, uses a file system
+such as Ceph, or has constraints that name a host or two different labels.
+
+An error on only one of the first two shapes makes the verdict UNKNOWN. A shape on which the stack cannot be placed
+does not count, nor does an error that is accepted or in the baseline. Other findings on the other shapes get a line
+such as `If you have one node: …`. `--all`, JSON and SARIF have all findings.
+
+On a shape with one manager, `survive` tries the loss of a node only if you have specified the nodes yourself."""
+
+FIX_RULES = """\
+## Rules for fixes
+
+A time in the result of a [fix](../survive.md#fixes) is measured with that fix and the finding's seed, unless the
+sentence names another seed or other fixes.
+
+A rollback, a longer `monitor`, a further container and more restarts would harm a one-off task. They are written
+only for a service that is known to keep running, which means one of the following:
+
+- It declares a role other than `job` or `unknown`.
+- It runs a known server's own command.
+- It has a port or route. With `condition: on-failure` or `none`, it also needs several replicas, or a health check
+  in the file.
+- Its file says `condition: any`, and it has several replicas or a health check. This does not count for a job, or
+  with a restart delay of a minute or more.
+
+A restart policy that gives up is an error only for a service that declares a role other than `job`, runs a known
+server, or has a port or route.
+
+In `survive`, accepting `two-writers` does not cover `split-data`, although both findings can come from a second
+replica of a database."""
+
+WORSE = """\
+## Worse findings
+
+A [baseline](../survive.md#fail-only-for-what-is-new) fails for new and worse findings. A finding is worse if, for
+example, it has become an error, an ordinary update now causes it, or its outage is
+[noticeably longer](metrics.md#baselines-and-comparisons). An outage that is no error must also show with three of
+four further seeds. Recording tries those too, so it takes longer. A new service fails only for errors."""
+
+PROTECTIONS = """\
+## Lost protections
+
+A baseline and [`plan`](../plan.md#findings) compare these settings, after overrides, variables and Docker's
+defaults, and report `protection-lost`:
+
+| setting | lost if |
+|---|---|
+| `healthcheck`, `preferences` | it is removed or disabled |
+| `replicas` | several become one, except for a singleton, or a database or cache that is no cluster |
+| `max_replicas_per_node` | all replicas may now share a node |
+| `constraints` | a service with local data may now run on another node |
+| `restart_policy` | `any` → `on-failure` → `none`, or `max_attempts` is new or lower |
+| `order` of an update | `start-first` → `stop-first` |
+| `parallelism` | an update now takes all replicas at once |
+| `delay`, `monitor` of an update | it is shorter |
+| `failure_action` | `rollback` → `pause` → `continue` |
+
+Jobs, services that are removed or scaled to 0, and a change to `global` lose nothing. Nor does a change that
+swarmsim advises, such as `stop-first` for a database. `x-sim: {accept: protection-lost}` accepts every row for a
+service."""
+
+PRESENT_STATE = """\
+## A swarm's present state
+
+These rules apply to [`why`](../why.md). A service without ports that exited with 0 counts as healthy in two cases:
+its restart condition is `none`, or it waits at least a minute for its next run.
+
+An update may have pinned a service to another node, or given it another volume, on purpose. After such an update,
+`why` mentions the old data only when you name the service.
+
+A simulation can [start from a swarm that is broken](../why.md#start-a-simulation-there). A version that has been
+crashing then keeps crashing until its container's settings change.
+
+- `plan` assumes that such a change cures the failure, and also says what happens if it does not.
+- A service that is already down passes `--max-downtime` only if Docker's rules show that the deploy repairs it, for
+  example by correcting a constraint.
+- `survive` tries no failures until the broken services are repaired.
+- A job with a failing or waiting task starts in that state. Every other job runs again from its beginning.
+- `explore` and other runs with [invariants](../checks.md#invariants) ignore `now`."""
+
 
 def page() -> Iterator[str]:
     yield "# Findings, failure cases and roles"
@@ -64,6 +151,11 @@ def page() -> Iterator[str]:
     yield "## Roles"
     yield "A service's role is guessed from the stack file, and you can [correct it](../survive.md#roles)."
     yield table(("role", "meaning"), ((f"`{role}`", DESCRIPTIONS[role]) for role in WorkloadRole))
+    yield SHAPES
+    yield FIX_RULES
+    yield WORSE
+    yield PROTECTIONS
+    yield PRESENT_STATE
 
 
 def _data() -> Iterator[str]:
@@ -96,7 +188,8 @@ def _data() -> Iterator[str]:
     yield (
         "The folders and volumes were checked for one version, in the linked files, and other versions are assumed to "
         "be the same. A row that was not checked gives at most a warning. For your own image, write `like`, `data` or "
-        "`upgrade` in [`x-sim`](scenario-keys.md#x-sim). With `like`, its tags are read as versions of that program."
+        "`upgrade` in [`x-sim`](scenario-keys.md#x-sim). With `like`, its tags are read as versions of that program. "
+        "Write tags such as `17.1`, because a bare `17` may be a build number, for which `plan` only warns."
     )
     headings = ("image", "data folder", "declared volume", "moved by", "keeps data", "checked")
     yield table(headings, map(_image_row, catalogue()))

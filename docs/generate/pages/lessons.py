@@ -20,6 +20,12 @@ from swarmsim.tools.play import conditions, lessons
 from ..keys import key_table
 from ..markdown import linked, table
 
+SEVERAL_RULES = """\
+## Several broken rules
+
+If a lab's stage breaks several rules, `lab check` explains the one that costs most points. The editor in the
+browser, `--debug` and `lab grade` show the most severe one instead, which can be another."""
+
 
 def page() -> Iterator[str]:
     yield "# Lessons, labs and experiments"
@@ -28,6 +34,7 @@ def page() -> Iterator[str]:
     yield from _conditions()
     yield from _labs()
     yield from _experiments()
+    yield SEVERAL_RULES
 
 
 def _shipped_lessons() -> Iterator[str]:

@@ -68,6 +68,40 @@ def _circumstances(module: ModuleType) -> str:
     return table(("circumstance", "meaning"), ((f"`{name}`", text) for name, text in rows))
 
 
+GLOBAL_SERVICES = """\
+## Global services
+
+`restored_within` for a [global service](../measures.md#global-services) counts the time for which a node is away. A
+`restored_within` without `service` is more lenient. While all of a global service's missing replicas belong to nodes
+that are off, frozen or cut off, that time does not count, and you get a caveat instead. `plan`, `survive` and
+`checks: compare` stop counting a node once it is DOWN."""
+
+ROUTES = """\
+## Routes after a fault
+
+swarmsim measures the [time unreachable](../measures.md#unreachable) from the node that has gone longest without a
+fault. Clients on other nodes may wait longer. A node that is back from a crash before gossip suspects it waits 30 s
+for its old name, and refuses requests to published ports meanwhile.
+
+A running node that misses two rotations of the gossip keys
+[has no routes after it reconnects](limitations.md#gossip-key-skipped), although it is READY.
+`swarmsim run missed-key-rotations` shows this."""
+
+CLEAN_EXITS = """\
+## Containers that exit with 0
+
+A task that exits with 0 causes no outage if it publishes no port, and if it is never restarted or its restart delay is
+at least a minute. But a service that used to keep running is down once its containers have exited for good, unless
+it has the role of a job."""
+
+MEASURED_TIMES = """\
+## Measured times
+
+To [measure a start or stop](../times.md#what-can-be-measured), swarmsim subtracts the time that a task waited for
+its predecessor and for the restart delay. It also corrects for nodes whose clocks are wrong, but cannot do so for a
+former leader."""
+
+
 def page() -> Iterator[str]:
     yield "# Metrics"
     yield (
@@ -165,3 +199,7 @@ def page() -> Iterator[str]:
             ),
         ],
     )
+    yield GLOBAL_SERVICES
+    yield ROUTES
+    yield CLEAN_EXITS
+    yield MEASURED_TIMES

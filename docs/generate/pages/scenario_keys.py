@@ -49,9 +49,38 @@ These apply in both `expect` and `when`.
 - A node's views, such as `gossip`, can change after the swarm is [at rest](../checks.md#when-a-run-ends). A run
   without `duration` therefore gives a `when` or an open-ended expectation on them five more minutes.
 - No condition on `image`, `labels` or `availability` holds for a service or node that does not exist.
+- With `within`, such a value must last until a [related entry](../scenarios.md#related-entries) changes it. An
+  automatic rollback is not an entry, so it fails the expectation. A controller's own write does count as an entry.
 - The `image` `nginx` equals `docker.io/library/nginx:latest`, and a pinned digest counts only if you give one.
 - If a run has [hidden values](../stacks.md#hidden-values), an unexpected value of a service's label is shown as
   `(hidden)`. To repeat a run that expects a hidden variable's value, give that variable again."""
+
+EVENT_RULES = """\
+## Rules for events
+
+A [count](../scenarios.md#count-events) or a `when` selects [events](events.md) by their fields:
+
+| A field that holds | Takes | Matches |
+|---|---|---|
+| a node | a name, range, group or `crash.target` | any of these nodes |
+| a service, task, network, secret or target | its name in the file | the whole name; `service` also selects the \
+events of its tasks |
+| an image | `nginx:1.27`, or `nginx` | as the condition [`image`](../scenarios.md#images-labels-and-availability) \
+does; `nginx` is any tag, unless the file uses `nginx:latest` |
+| a time | `5s`; a bare integer from 1000 up is in microseconds | exactly |
+| a message or an error | a text | by any part |
+| a list | a list, or one value | the whole list, or any member |
+
+Other values match whole. For a field that is no list, a list gives alternatives. An unknown name, a word that the
+field never has, and a field of IDs are errors."""
+
+LIMITS = """\
+## Limits of a run
+
+- A run ends early if a task is replaced 200 times within 10 s without ever running.
+- A run, and each time in a scenario's own keys or in `x-sim`, is at most ten years. Only `mtbf` can be `100y`.
+  Docker's settings take any duration that Docker takes.
+- `times`, `parallel` and `for_each` can expand a timeline to 5000 entries."""
 
 
 def page() -> Iterator[str]:
@@ -114,6 +143,8 @@ def page() -> Iterator[str]:
     yield f"Keys that are reserved for later versions are rejected: {', '.join(f'`{key}`' for key in FUTURE_KEYS)}."
     yield "No node or entry may have one of the following names. New faults and steps are never added to this list."
     yield ", ".join(f"`{name}`" for name in sorted(RESERVED_NAMES))
+    yield EVENT_RULES
+    yield LIMITS
 
 
 def _cluster() -> Iterator[str]:

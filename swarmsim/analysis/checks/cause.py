@@ -1,6 +1,6 @@
 """Defines the tested cause of a failure as data. `runner.causes` finds it (docs/checks.md#the-cause-of-a-failure).
 
-The search, which is in `runner/causes.py`, removes entries by these rules:
+The search removes entries by these rules:
 
 - The other entries keep their random choices, but selectors such as `leader` are resolved again.
 - An entry that waited for a removed one keeps its time.

@@ -1,13 +1,12 @@
 """Decides which timeline entries are related to the subject of an expectation (docs/scenarios.md#related-entries).
 
 A `within` expectation requires its condition to stay true. After a related entry the condition may become false,
-because the scenario's author asked for that change. Any other entry must not affect the verdict. Each function whose
-name starts with "to_" is the `Relation` for one kind of subject.
+because the scenario's author asked for that change. Any other entry must not affect the verdict.
 
 The answer to a command, a refused command, a verb that disturbs nothing, a `pause`, and a `scale`, `update`, `deploy`
 or node update that changes nothing are never related. A link fault *names* its smaller side, or both if they are equal.
 
-Each verb declares what it can disturb (`trace.disturbs`). Only one that disturbs engines or links can change a node's
+Each verb declares what it can disturb. Only one that disturbs engines or links can change a node's
 state or *affect a manager*, which it does if it names one; a link fault needs a manager on both sides. An entry is
 related to:
 
@@ -15,10 +14,13 @@ related to:
 - a node's `state`, if it affects a manager, names the node, or is a link fault between the node and a manager;
 - a node's `reachability`, if it affects a manager, or promotes or demotes one;
 - a node's `running`, if it is related to a service whose container starts or stops there when the condition ends;
-- a service, in the cases that `to_service` lists.
+- a service, in the cases that are listed separately.
 
-The fields of a spec, such as `image`, have a rule of their own: see `ToSpecField`.
+For a field of a spec, such as `image`, only the entry that caused the write is related, even if it is a `pause`.
 """
+
+# Each function whose name starts with "to_" is the `Relation` for one kind of subject, and `ToSpecField` is that for a
+# field of a spec. What a verb can disturb is defined in `trace.disturbs`.
 
 from __future__ import annotations
 
@@ -235,8 +237,9 @@ def to_node_containers(name: str, history: History, disturbance: Disturbance, ch
 def to_service(name: str, history: History, disturbance: Disturbance, change: Micros) -> bool:
     """Return whether the entry is related to a condition on the service that ends at `change`.
 
-    If a container of the service reaches the end of its `run` time just then, only a command that changed the service
-    before that task was created is related. Otherwise, an entry is related if it:
+    If a condition on a service ends just as one of its containers reaches the end of its `run` time, only a command
+    that changed the service before that task was created is related. Otherwise, with `change` as the time at which the
+    condition ends, an entry is related to the service if it:
 
     - changes or removes the service, or hits one of its tasks;
     - names a node that has an unfinished task or a container of the service at some time until `change`.

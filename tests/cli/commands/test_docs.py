@@ -40,6 +40,7 @@ def test_the_written_pages_are_short() -> None:
     words = [len(path.read_text(encoding="utf-8").split()) for path in paths]
 
     assert max(words) <= 3_000
+    assert sum(words) < 37_500
 
 
 def test_the_readme_can_be_read_in_five_minutes() -> None:

@@ -1,0 +1,78 @@
+"""How to read the figures and the viewer's files."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+USUAL = """\
+## The usual figure
+
+Each row at the top stands for an expectation. A built-in check has a row only if it did not pass. If there would be
+more than six rows, some passed expectations are only counted. The panels below show what changed after `steady`. A
+Raft-only cluster, or a swarm that lost a write, also gets [its logs](../running.md#draw-the-logs): just before their
+two main repairs, and at the end."""
+
+MESSAGES = """\
+## Messages
+
+[`--messages`](../running.md#draw-the-messages) draws a line for each node. An arrow ends where its message arrives,
+so each line has the order in which its node saw things. A cross marks a message that did not arrive. With SwarmKit's
+rules, a RequestVote arrives once its sender has passed the voter's health check. A line starts with its node's role
+and term, and its colour follows the role. A red box marks a violation. Heartbeats and successful probes are left
+out, unless they change something.
+
+A task's diagram shows its latest creation in the period, which is the whole run by default, and a change of leader
+on its way."""
+
+LOGS = """\
+## Logs
+
+[`--logs`](../running.md#draw-the-logs) draws a box for each entry. Its edge is solid if that server knows that the
+entry is committed, and red if another entry was committed there first. A cross marks an entry that is gone in the
+next picture. In long logs, one box stands for a range of indexes, but never hides where two logs begin to differ.
+
+A moment that does not occur in the run is left out, with a note. In Python, it is an error."""
+
+LINKS = """\
+## Variables in a link
+
+The dialog of **Share…** lists each variable as replaced or kept:
+
+- A name, such as a tag, a label's value, a host or a plugin, is replaced wherever it appears, also in the nodes and
+  in your actions. You can choose to keep these values. A renamed node or service gets other random delays.
+- A value is kept if the run would change without it, as with a role, a port or a duration.
+- A [hidden value](../stacks.md#hidden-values) is always replaced."""
+
+SAVED_TESTS = """\
+## Saved tests
+
+**Save as a test** writes a [scenario that repeats your actions](../viewer.md#saved-tests).
+
+With `--raft`, the test acts on `leader` instead of this run's winner, and waits 10 s more after each election. It
+expects the committed values if they are the same with all ten seeds.
+
+The test reads the stack file in its own folder. You can embed a copy of the stack instead, and then get a warning
+when the file differs from that copy.
+
+If you left a service broken, the test accepts that, and also passes once you repair it. Any service that you add
+later must converge. Other [harm](../checks.md#harm) that you caused is accepted too, and a comment says so."""
+
+VIEWER_LIMITS = """\
+## Limits of the viewer
+
+- A file that you open in the page may have 100,000 characters and 200 nodes.
+- A live page records the first 300,000 messages and state changes.
+- A report holds the first 15,000 messages and state changes. The report of a very large run holds none of them.
+- The server holds the 12 runs that were used last. A tab whose run was dropped says so, and repeats your actions
+  when you reload it."""
+
+
+def page() -> Iterator[str]:
+    yield "# Figures and pages"
+    yield "These are the details of the figures of [`run`](../running.md), and of the [viewer](../viewer.md)."
+    yield USUAL
+    yield MESSAGES
+    yield LOGS
+    yield LINKS
+    yield SAVED_TESTS
+    yield VIEWER_LIMITS
