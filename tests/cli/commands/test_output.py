@@ -185,7 +185,7 @@ def test_the_standard_output_gets_only_the_report_and_the_text_goes_to_standard_
 
     assert code in (0, 1)
     assert not list(Path().glob("-*"))
-    assert err.splitlines()[-1] not in out
+    assert err.splitlines()[-1] not in out.splitlines()  # an HTML report quotes it
     Path("report").write_text(out)
     assert replaced_by("report") == same_kinds(kind)
 
