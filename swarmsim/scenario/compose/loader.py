@@ -176,7 +176,8 @@ class Stack:
 
     def short_name(self, name: str) -> str:
         """Return a service's name in the file, without the stack prefix. Services of `others` keep their full names."""
-        return next((n for n in self._loaded.config.services if self._naming.scope(n) == name), name)
+        short = name.removeprefix(self._naming.scope(""))
+        return short if short in self._loaded.config.services else name
 
     def update(self, name: str, patch: Mapping[str, Any], earlier: Sequence[Mapping[str, Any]] = ()) -> ServiceSpec:
         """Return the spec of the service `name` with `patch` merged over its original keys, like a second `-c` file.

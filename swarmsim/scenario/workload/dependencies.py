@@ -54,6 +54,9 @@ _MAP_DEFAULT = re.compile(r"""\bmap\s+\S+\s+\$(\w+)\s*\{[^{}]{0,2000}?\bdefault\
 #: Programs that watch or route to other services, and keep serving without them.
 _OBSERVER = re.compile(r"traefik|caddy-docker-proxy|prometheus|grafana|portainer")
 
+#: For each name that Docker's DNS resolves, the networks on which it does, with the service behind it.
+_DnsRecords = dict[str, list[tuple[str, str]]]
+
 
 class Dependency(NamedTuple):
     """A dependency on one service, or on several interchangeable ones, such as a list of brokers."""
@@ -64,15 +67,16 @@ class Dependency(NamedTuple):
 
 def dependencies(scenario: Scenario) -> dict[str, list[Dependency]]:
     """Return the declared and assumed dependencies of each service, keyed by its full name."""
-    return {name: _dependencies_of(scenario, spec) for name, spec in scenario.services.items()}
+    dns = _dns_records(scenario)
+    return {name: _dependencies_of(scenario, spec, dns) for name, spec in scenario.services.items()}
 
 
-def _dependencies_of(scenario: Scenario, spec: ServiceSpec) -> list[Dependency]:
+def _dependencies_of(scenario: Scenario, spec: ServiceSpec, dns: _DnsRecords) -> list[Dependency]:
     result = list(dict.fromkeys(_declared(scenario, spec)))
     role = roles(scenario)
     if scenario.stack.declares_needs(spec.name) or role[spec.name].role is WorkloadRole.JOB:
         return result
-    guesses = (*_from_uses(scenario, spec), *_from_host_names(scenario, spec), *_from_depends_on(scenario, spec))
+    guesses = (*_from_uses(scenario, spec), *_from_host_names(scenario, spec, dns), *_from_depends_on(scenario, spec))
     for dependency in guesses:
         if spec.name in dependency.services or not _is_plausible(scenario, spec, dependency):
             continue
@@ -128,18 +132,22 @@ def _from_depends_on(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependen
     """Yield dependencies from `depends_on`, except within one image, where it usually only sets the start order."""
     stack = scenario.stack.part_defining(spec.name)
     listed = [other for name, other in stack.ignored_depends_on() if name == stack.short_name(spec.name)]
-    services = [service.name for service in stack.services if stack.short_name(service.name) in listed]
+    services = [service.name for service in stack.services if listed and stack.short_name(service.name) in listed]
     services = [name for name in services if name in scenario.services]  # a plan's old stack lacks the new ones
     others = [name for name in services if _image(scenario, name) != _image(scenario, spec.name)]
     yield from _group_interchangeable(scenario, others, "depends_on")
 
 
-def _from_host_names(scenario: Scenario, spec: ServiceSpec) -> Iterator[Dependency]:
-    names = _resolvable(scenario, spec)
+def _from_host_names(scenario: Scenario, spec: ServiceSpec, dns: _DnsRecords) -> Iterator[Dependency]:
+    own_networks = {network.target for network in spec.task.networks} - {"host"}
+
+    def resolve(host: str) -> str:
+        return next((service for network, service in reversed(dns.get(host, ())) if network in own_networks), "")
+
     for evidence, key, value in _settings(scenario, spec):
         if not _OPTIONAL_KEY.search(key):
-            named = (names.get(host) or under_another_stack_name(scenario, host) for host in _hosts(key, value))
-            services = [name for name in named if name.lower() in names]
+            named = (resolve(host) or under_another_stack_name(scenario, host) for host in _hosts(key, value))
+            services = [name for name in named if resolve(name.lower())]
             yield from _group_interchangeable(scenario, services, evidence)
 
 
@@ -152,15 +160,14 @@ def _group_interchangeable(scenario: Scenario, services: list[str], evidence: st
     return (Dependency(tuple(names), evidence) for names in groups.values())
 
 
-def _resolvable(scenario: Scenario, spec: ServiceSpec) -> dict[str, str]:
-    """Map each name that Docker's DNS resolves in this service's containers to the service behind it."""
-    own_networks = {network.target for network in spec.task.networks} - {"host"}
-    names: dict[str, str] = {}
-    for other in scenario.services.values():
-        for network in (attachment for attachment in other.task.networks if attachment.target in own_networks):
-            for name in filter(None, (other.name, *network.aliases, other.task.container.hostname)):
-                names |= dict.fromkeys((name, f"tasks.{name}", f"{name}.{network.target}"), other.name)
-    return {name.lower(): service for name, service in names.items()}
+def _dns_records(scenario: Scenario) -> _DnsRecords:
+    records: _DnsRecords = {}
+    for spec in scenario.services.values():
+        for network in spec.task.networks:
+            for name in filter(None, (spec.name, *network.aliases, spec.task.container.hostname)):
+                for host in (name, f"tasks.{name}", f"{name}.{network.target}"):
+                    records.setdefault(host.lower(), []).append((network.target, spec.name))
+    return records
 
 
 def _settings(scenario: Scenario, spec: ServiceSpec) -> Iterator[tuple[str, str, str]]:
