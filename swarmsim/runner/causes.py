@@ -6,7 +6,8 @@ if it helps with the run's own seed and with another failing one, because a remo
 The entries that began before the verdict was certain are tried first, and the later ones only if that finds nothing.
 Each cause is then confirmed with the file as a user would edit it, which also shows what else she would see.
 
-The work is limited by the number of simulated events, so that the answer is the same on every computer.
+The work is limited by the number of simulated events, so that the answer is the same on every computer. If a
+long run failed early, each repetition is first tried with a short `duration`, and run whole unless it fails for good.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from dataclasses import replace
 from itertools import chain, combinations
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
+from swarmsim.analysis.checks.applications import LASTING_FAILURES
 from swarmsim.analysis.checks.cause import Cause, Removal, WrittenEntry
 from swarmsim.analysis.checks.result import RunResult
 from swarmsim.analysis.checks.verdict import FAIL, PASS, PINS, UNKNOWN, State, Verdict
@@ -39,6 +41,8 @@ MAX_EVENTS_OF_WHY = 40 * MAX_EVENTS
 SEEDS_WANTED, SEEDS_TRIED = 3, 10
 #: Up to this many entries, all their sets are tried. With more, the search removes all, and puts back what it can.
 MAX_FOR_ALL_SETS = 4
+#: A short repetition lasts this much longer than twice the time after which the run's own failures were certain.
+MARGIN: Micros = 120_000_000
 
 Chosen = tuple[WrittenEntry, ...]
 
@@ -100,6 +104,15 @@ class Trial(NamedTuple):
         early = {e.index for e in self.scenario.timeline if e.label in began and (at is None or began[e.label] <= at)}
         return frozenset(entry.index for entry in self.scenario.timeline) - early
 
+    def settled_at(self, names: Sequence[str]) -> Micros:
+        """Return when these verdicts had failed for good, and all entries had taken place, or else the end."""
+        failed = {v.name: v.certain_at for v in self.verdicts if v.state is FAIL}
+        failed |= {v.name: p.at for v in self.verdicts for p in v.violations if p.kind in LASTING_FAILURES}
+        times = [failed.get(name) for name in names]
+        for entry in self.scenario.timeline:
+            times.append((self.entries.ended if entry.duration_range else self.entries.began).get(entry.label))
+        return max((self.ended_at if at is None else at for at in times), default=self.ended_at)
+
     def took_place(self) -> set[str]:
         return self.entries.began.keys() - {action.label for action in self.entries.actions if action.error}
 
@@ -118,6 +131,8 @@ class CauseSearch:
         #: By the seed, the positions of the removed entries, and the labels of those that no longer wait for `when`.
         self._reduced: dict[tuple[int, frozenset[int], tuple[str, ...]], Trial] = {}
         self._edited: dict[int, Trial] = {}  # the edited file's run for each of those, by its identity
+        self._failures = [verdict.name for verdict in self._whole[result.seed].verdicts if verdict.state is FAIL]
+        self._short_duration = 2 * self._whole[result.seed].settled_at(self._failures) + MARGIN
 
     def cause_of(self, name: str) -> Cause:
         """Return the cause of the failed verdict with this name."""
@@ -274,6 +289,17 @@ class CauseSearch:
         )
 
     def _trial(self, scenario: Scenario, seed: int) -> Trial:
+        """Return a short run if it has all the failures for good, and otherwise the whole one."""
+        duration, events_left = scenario.duration or 0, self.events_left
+        may_act_late = scenario.has_rates or scenario.has_rounds or scenario.components
+        if duration > 4 * self._short_duration and not may_act_late:
+            short = self._judged_run(scenario.copy_with(duration=self._short_duration), seed)
+            if short.settled_at(self._failures) < short.ended_at:
+                return short._replace(scenario=short.scenario.copy_with(duration=duration), ended_at=duration)
+            self.events_left = events_left  # a vain attempt must not make the search give up sooner
+        return self._judged_run(scenario, seed)
+
+    def _judged_run(self, scenario: Scenario, seed: int) -> Trial:
         """Run a scenario, and judge it as the original run was judged, but without the blame of components."""
         original = self.result
         if original.sim_events > 2 * self.events_left:

@@ -236,3 +236,41 @@ def test_the_repetitions_skip_the_blame_of_components() -> None:
     result.find_causes()
 
     assert seeds == [2, 3, 1, 2, 3, 1]
+
+
+CRASHING = {"at": "10s", "name": "release", "update": "web", "image": "web:2", "x-sim": {"run": "30s", "exit": 1}}
+HALF_AN_HOUR = {"duration": "30m"}
+
+
+def searched(result: swarmsim.Result) -> tuple[list[Cause], int]:
+    """Return the causes of all failures, and the number of events that finding them took."""
+    search = CauseSearch(result, causes.MAX_EVENTS_OF_WHY)
+    return [search.cause_of(name) for name in result.testable_failures], causes.MAX_EVENTS_OF_WHY - search.events_left
+
+
+def test_an_early_failure_of_a_long_run_gets_the_same_cause_with_less_work(monkeypatch: pytest.MonkeyPatch) -> None:
+    result = failed([CRASHING, HARMLESS | {"at": "25s"}], **HALF_AN_HOUR)
+
+    found, events = searched(result)
+    monkeypatch.setattr(causes, "MARGIN", result.ended_at)
+    found_by_whole_runs, events_of_whole_runs = searched(result)
+
+    assert found == found_by_whole_runs and found[0].passes_without == [["release"]]
+    assert events < events_of_whole_runs / 3
+
+
+def test_a_failure_that_a_removal_only_postpones_is_still_seen() -> None:
+    slow = CRASHING | {"name": "first", "x-sim": {"run": "15m", "exit": 1}}
+    timeline = [slow, CRASHING | {"at": "40s", "image": "web:3"}]
+
+    (found,), _ = searched(failed(timeline, **HALF_AN_HOUR))
+
+    assert found.passes_without == [["first", "release"]]
+
+
+def test_a_failure_that_only_the_end_decides_is_not_judged_by_a_short_run() -> None:
+    timeline = [{"at": "10s", "name": "for-good", "crash": "w1"}, {"at": "5s", "partition": "w1", "for": "20m"}]
+
+    found = cause(timeline, {"node": "w1", "state": "ready"}, **HALF_AN_HOUR)
+
+    assert found.passes_without == [["for-good"]]

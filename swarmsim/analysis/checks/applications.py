@@ -18,6 +18,9 @@ from .convergence.problems import MAX_REASONS
 from .verdict import FAIL, PASS, UNKNOWN, Broken, EntryToCheck, Handlers, Verdict, merge_handlers
 from .violation import Violation, violation
 
+#: The kinds of violations from which a service does not recover without a command.
+LASTING_FAILURES = ("not-restarted", "release-crashes")
+
 
 class FailingContainers:
     """A listener that tracks the running containers that fail their requests. The runner also waits for these.
