@@ -179,6 +179,17 @@ def _has_slow_network(scenario: Scenario, raft_margin: Micros) -> bool:
     return 2 * longest >= margin
 
 
+def has_only_raft_timers(scenario: Scenario) -> bool:
+    """Return True if only an election timer can end a silence: nothing is retried by TCP, or lost or late by chance."""
+    config, raft = scenario.cluster, scenario.cluster.raft
+    if not (config.only and raft.election and raft.heartbeat) or raft.transport != "datagrams" or raft.backoff:
+        return False
+    has_other_fault = {e.verb for e in scenario.timeline if e.is_fault} - {"crash", "partition", "recover", "heal"}
+    has_loss = config.network.loss or any(link.loss for link in scenario.link_overrides)
+    margin = raft.election[0] - raft.heartbeat - 2 * (raft.fsync or FSYNC_TIME)[1]
+    return not (has_other_fault or has_loss or _has_slow_network(scenario, margin))
+
+
 def describe(scenario: Scenario) -> ClusterDescription:
     config = scenario.cluster
     heartbeat, election = timer_ticks(config.raft, config.swarm.heartbeat_tick, config.swarm.election_tick)

@@ -15,7 +15,7 @@ when the bound is over and the swarm is at rest. Every run ends after ten years,
 
 A node's views, such as `role` and `gossip`, can still change in a swarm that has converged. A `when` on them, and an
 expectation that lasts to the end of the run, therefore get five more minutes after the last disturbance. So does
-a count of the events of Raft or gossip.
+a count of the events of Raft or gossip. A cluster like that of `raft: textbook` needs less (`_end_of_extra_time`).
 """
 
 from __future__ import annotations
@@ -34,6 +34,7 @@ from swarmsim.trace.events import ALL_DECIDED, NodeChanged, ServiceChanged, Stea
 from swarmsim.trace.recorder import Recorded
 from swarmsim.trace.routes import MAX_WAIT
 from swarmsim.world.sim.clock import call_later
+from .description import has_only_raft_timers
 from .overtime import Overtime
 from .pending_work import PendingWork
 from .progress import LATE_PRIORITY
@@ -44,6 +45,9 @@ if TYPE_CHECKING:
     from swarmsim.analysis.checks import ConvergenceBound, ConvergenceWatch
     from swarmsim.scenario.loader import Scenario
     from swarmsim.world.cluster import Cluster
+
+#: Five minutes are this many of Docker's longest election timeouts.
+SILENT_TIMEOUTS = 16
 
 
 class RunWatcher:
@@ -265,9 +269,21 @@ class RunWatcher:
                 elif start is not None:
                     latest = max(latest, start + (expectation.restored_within or 0) + 1)
             if Need.EXTRA_TIME in expectation.needs and not (expectation.after or expectation.until):
-                latest = max(latest, self.bound.last_disturbance + MAX_WAIT)
+                latest = max(latest, self._end_of_extra_time())
             if expectation.until:
                 latest = max(latest, self.timeline.time_of(expectation.until) or 0)
             if expectation.from_ and (since := self.timeline.time_of(expectation.from_)):
                 latest = max(latest, since + 1)
         return latest
+
+    def _end_of_extra_time(self) -> Micros:
+        """Return the end of the five minutes, or of a silence after which Raft's timers can cause nothing more.
+
+        A leader may need a further round trip for each entry of a follower's log, before the trace shows its repair.
+        """
+        latest, trace = self.bound.last_disturbance + MAX_WAIT, self.cluster.trace
+        if not has_only_raft_timers(self.scenario):
+            return latest
+        entries = max((node.raft.raw.log.last_index for node in self.cluster.nodes.values() if node.raft), default=0)
+        silence = (SILENT_TIMEOUTS + entries) * self.bound.limits.longest_election_timeout
+        return min(latest, max(trace[len(trace)].at, self.bound.timers_until) + silence)

@@ -159,7 +159,7 @@ class ConvergenceBound:
         self.election_tick = 10
         self._managers: frozenset[str] = frozenset()
         self.may_elect = False  # whether the start or a step can cause an election
-        self._timers_until: Micros = 0  # when the last election timer that a step has set expires
+        self.timers_until: Micros = 0  # when the last election timer that a step has set expires
         self._lost_terms: set[int] = set()  # since the last disturbance: the terms with an outdated candidate
         self._slow_stops = SlowStops()
         self._slow_pulls = SlowPulls()
@@ -326,7 +326,7 @@ class ConvergenceBound:
         if e.updates:
             self.updated[e.target] = None
         self.may_elect = self.may_elect or (e.disturbs.affects_nodes and not self._managers.isdisjoint(e.nodes))
-        self._timers_until = max(self._timers_until, recorded.at + e.timer)
+        self.timers_until = max(self.timers_until, recorded.at + e.timer)
 
     def _on_component_command(self, recorded: Recorded) -> None:
         # A run without a duration ends during a pause of this length, so a component cannot prolong it forever.
@@ -399,7 +399,7 @@ class ConvergenceBound:
         if backoff > 0:
             parts.append(("reconnection", backoff))
         if self.affects_manager or self.may_elect or (self.changes_role and self.affects_node):
-            timers = max(0, self._timers_until - self.last_disturbance)
+            timers = max(0, self.timers_until - self.last_disturbance)
             parts.append(("leader", self._election_time + timers))
             if len(self._lost_terms) >= LOST_ELECTIONS:
                 parts.append(("lost elections", (len(self._managers) - 1) * self._election_time))
