@@ -9,6 +9,7 @@ from string import ascii_letters
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.machine import MILLISECOND, SECOND
+from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import StepAnswered, StepSent
 from swarmsim.trace.recorder import Trace
 from swarmsim.world.sim.clock import SimClock
@@ -138,6 +139,7 @@ class LabCluster:
 
     def _record_start(self, command: Command, sender: str) -> int:
         step = StepSent(f"{command.client} #{command.number}", "request", str(command), sender, "the cluster")
+        step = step._replace(declared=Disturbs.NOTHING.value)
         seq = self._starts[command] = self.trace.record(step, self.env.now, 0)
         return seq
 

@@ -9,6 +9,7 @@ from typing import Any
 from swarmsim.api.values import Micros, parse_duration
 from swarmsim.machine import MILLISECOND
 from swarmsim.text import count_of
+from swarmsim.trace.disturbs import Disturbs, Effect
 from swarmsim.trace.events import ALL_PACKETS, FaultEnded, FaultStarted
 from swarmsim.world.sim import rng
 from .raft_cluster import POLL_INTERVAL, LabCluster, Process
@@ -138,6 +139,8 @@ class Timeline:
         link_peers = () if kind in ("crash", "restart", "silence") else tuple(peers)
         detail = "" if kind in ("crash", "partition") else text
         fault = FaultStarted(entry, kind, tuple(nodes), link_peers, duration, detail, off=crash_kind)
+        disturbs = Disturbs.LINKS if kind in ("partition", "loss", "delay", "duplicate") else Disturbs.ENGINE
+        fault = fault._replace(declared=disturbs.value, declared_effect=Effect(kind).value)
         if link_peers:
             direction, share = _LOSSES.get(kind, ("both", 0))
             fault = fault._replace(direction=direction, share_ppm=round(share * ALL_PACKETS))
@@ -152,7 +155,8 @@ class Timeline:
             cluster.note(f"reconnect {', '.join(nodes)}")
         else:
             return
-        seq = cluster.trace.record(FaultEnded(entry, kind, fault.nodes, crash_kind), self.env.now, seq)
+        ended = FaultEnded(entry, kind, fault.nodes, crash_kind, declared_effect=fault.declared_effect)
+        seq = cluster.trace.record(ended, self.env.now, seq)
         yield from self._end_effect(rule, seq)
 
     def _start_effect(self, rule: _LinkFault, seq: int) -> None:

@@ -26,6 +26,7 @@ from .compose.source import LineLookup
 from .deployment.deploys import DeployEntry, images_used, read_deploys, stack_names, stacks
 from .deployment.placement_check import unmet_constraint_warnings
 from .deployment.stacks import apply_depends_on, check_needs, load_main_stack, needs_warnings, with_other_stacks
+from .earlier_files import upgraded_expectations
 from .files.file_kinds import is_stack_data
 from .files.header import header_comments
 from .files.stamp import SESSION, Stamp, read_stamp
@@ -47,7 +48,7 @@ from .options.class_text import reference_to
 from .options.overrides import Origin
 from .options.settings import Setting, changed_paths, lines_except, mentioning_settings, merged, with_settings
 from .sections import creations, cross_checks, entries, top_keys
-from .sections.expectations import parse_expectations, upgraded_expectations
+from .sections.expectations import parse_expectations
 from .sections.hosts import given_logs, link_overrides, missing_entries, resolve_hosts, spare_managers
 from .sections.live_entries import LiveEntryReader
 from .sections.manager_conditions import check_manager_conditions

@@ -23,23 +23,6 @@ class Disturbs(StrEnum):
         return self in (Disturbs.LINKS, Disturbs.ENGINE)
 
 
-#: Traces of 0.4.0 and earlier lack the declaration. Their verbs that are not listed here disturb an engine.
-_EARLIER_VERBS = {
-    Disturbs.NOTHING: "eavesdrop join_token push read request unlock_key",
-    Disturbs.CONTAINERS: "create deploy exit fail_tasks kill memory oom registry remove remove_stack rollback scale "
-    "storage unhealthy unkillable update",
-    Disturbs.PLACEMENT: "activate create_network create_volume drain label pause remove_network remove_volume "
-    "update_volume",
-    Disturbs.LINKS: "change_address delay drop_message duplicate loss partition reorder",
-}
-_BY_EARLIER_VERB = {verb: value for value, verbs in _EARLIER_VERBS.items() for verb in verbs.split()}
-
-
-def recorded_disturbs(declared: str, verb: str) -> Disturbs:
-    """Return the value of an event's field `declared`, which is empty in older traces."""
-    return Disturbs(declared) if declared else _BY_EARLIER_VERB.get(verb, Disturbs.ENGINE)
-
-
 class Effect(StrEnum):
     """What a fault does, for the checks that must know more than what it disturbs. Several verbs may share an effect.
 
@@ -62,10 +45,6 @@ class Effect(StrEnum):
     LEAKS_MEMORY = "oom"  # it targets tasks, but can harm all others on their nodes
     BLOCKS_KILLS = "unkillable"  # stopping a container takes longer
 
-
-_EFFECTS = {effect.value: effect for effect in Effect}
-
-
-def recorded_effect(declared: str, verb: str) -> Effect:
-    """Return the value of an event's field `declared_effect`, which is empty in older traces."""
-    return _EFFECTS.get(declared or verb, Effect.OTHER)
+    @classmethod
+    def _missing_(cls, value: object) -> "Effect":
+        return cls.OTHER

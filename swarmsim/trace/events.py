@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from swarmsim.api.states import Availability, Component, IssuanceState, NodeRole, NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
-from .disturbs import Disturbs, Effect, recorded_disturbs, recorded_effect
+from .disturbs import Disturbs, Effect
 
 
 # ---- the run ---------------------------------------------------------------------------------------------
@@ -110,7 +110,7 @@ class StepSent(NamedTuple):
     nodes: tuple[str, ...] = ()  # its targets, if they are nodes
     stops: bool = False  # whether it may stop containers
     updates: bool = False  # whether it may start a rolling update
-    declared: str = ""  # what its verb `disturbs`. Empty in traces of 0.4.0 and earlier
+    declared: str = "engine"  # what its verb `disturbs`
     #: The form of the verb: `network`, `secret` or `config` for `create`; `force` for `leave`, `init_swarm`, and an
     #: `update` that changes nothing else; `remove` for a `label` whose first change is a removal; and otherwise "".
     variant: str = ""
@@ -119,7 +119,7 @@ class StepSent(NamedTuple):
 
     @property
     def disturbs(self) -> Disturbs:
-        return recorded_disturbs(self.declared, self.verb)
+        return Disturbs(self.declared)
 
 
 class StepAnswered(NamedTuple):
@@ -265,16 +265,16 @@ class FaultStarted(NamedTuple):
     tasks: tuple[str, ...] = ()  # the affected tasks, for a fault that targets containers instead of nodes
     stops: bool = False  # whether it may cause containers to be stopped gracefully
     off: str = ""  # how it stops the nodes' engines (see `HostCrashed.how`), if it does
-    direction: str = ""  # for a network fault: both, in or out. Empty in traces of 0.3.0 and earlier
+    direction: str = ""  # for a network fault: both, in or out
     share_ppm: int = 0  # for a network fault: how many of a million packets it drops
-    declared: str = ""  # what its verb `disturbs`. This and the next two are empty in traces of 0.4.0 and earlier
+    declared: str = "engine"  # what its verb `disturbs`
     is_: str = ""  # the value of its key `is`, such as `full` for a disk
-    pull_delay: Micros = 0  # the longest time that it adds to a pull on its nodes
+    pull_delay: Micros = 0  # the longest time that it adds to a pull on its nodes. 0 in traces of 0.4.0 and earlier
     #: The services whose tasks it has kept from mounting, added as that happens. None in traces of 0.4.0 and earlier.
     unmountable: tuple[str, ...] | None = None
     #: The groups of a partition that is written with groups. `nodes` then lacks the last one, and `peers` the first.
     groups: tuple[tuple[str, ...], ...] = ()
-    declared_effect: str = ""  # the `effect` of its verb. Empty in traces of 0.9.0 and earlier
+    declared_effect: str = ""  # the `effect` of its verb
 
     @property
     def targets(self) -> tuple[str, ...]:
@@ -289,11 +289,11 @@ class FaultStarted(NamedTuple):
 
     @property
     def disturbs(self) -> Disturbs:
-        return recorded_disturbs(self.declared, self.kind)
+        return Disturbs(self.declared)
 
     @property
     def effect(self) -> Effect:
-        return recorded_effect(self.declared_effect, self.kind)
+        return Effect(self.declared_effect)
 
     @property
     def disturbs_links(self) -> bool:
@@ -302,8 +302,7 @@ class FaultStarted(NamedTuple):
     @property
     def disk_state(self) -> str:
         """`stalled` or `full` if the fault keeps its nodes from writing to their disks, and otherwise ""."""
-        state = self.is_ or self.detail  # older traces have it only in the text
-        return state if self.effect is Effect.IMPAIRS_DISK and state in ("stalled", "full") else ""
+        return self.is_ if self.effect is Effect.IMPAIRS_DISK and self.is_ in ("stalled", "full") else ""
 
     @property
     def stops_manager(self) -> bool:
@@ -359,11 +358,11 @@ class FaultEnded(NamedTuple):
     nodes: tuple[str, ...]
     off: str = ""
     remaining: tuple[str, ...] = ()  # the nodes for which it goes on, because a `recover` named only the others
-    declared_effect: str = ""  # the `effect` of its verb. Empty in traces of 0.9.0 and earlier
+    declared_effect: str = ""  # the `effect` of its verb
 
     @property
     def effect(self) -> Effect:
-        return recorded_effect(self.declared_effect, self.kind)
+        return Effect(self.declared_effect)
 
 
 class RepairMade(NamedTuple):

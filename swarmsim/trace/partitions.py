@@ -16,7 +16,6 @@ port keep it outside the main group. So only the blocked links matter, and not t
 
 from __future__ import annotations
 
-import re
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Sequence
 from functools import cached_property
@@ -225,15 +224,5 @@ class Partitions:
 
 
 def _links_of(e: FaultStarted, seq: int) -> list[FaultyLinks]:
-    direction, share = (e.direction, e.share_ppm / ALL_PACKETS) if e.direction else _parse_detail(e)
-    inward, outward = direction != "out", direction != "in"
+    inward, outward, share = e.direction != "out", e.direction != "in", e.share_ppm / ALL_PACKETS
     return [FaultyLinks(seq, frozenset(nodes), frozenset(peers), inward, outward, share) for nodes, peers in e.sides]
-
-
-def _parse_detail(e: FaultStarted) -> tuple[str, float]:
-    """Return the direction and the share of a fault in a trace of 0.3.0 or earlier, which has them only as text."""
-    one_way = re.search(r"(in|out) only$", e.detail)
-    direction = one_way[1] if one_way else "both"
-    if e.kind == "loss" and (percent := re.search(r"([0-9.e-]+)%", e.detail)):
-        return direction, float(percent[1]) / 100
-    return direction, 1.0 if e.kind == "partition" else 0.0

@@ -19,9 +19,9 @@ from typing import Any, TextIO, Union, get_args, get_origin, get_type_hints
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import OUTPUT_KINDS, encoding_of, limited_lines, note_input, output_kind
 from swarmsim.version import __version__
-from .earlier_fields import EARLIER_FIELDS
+from .earlier_fields import EARLIER_FIELDS, UnversionedDigest
 from .events import EVENTS, RunEnded
-from .saved import RESULT_KEY, VERSION_KEY, SavedTrace, UnversionedDigest
+from .saved import RESULT_KEY, VERSION_KEY, SavedTrace
 
 _EVENT_CLASSES = {kind.__name__: kind for kind in EVENTS}
 _UNREADABLE = (OSError, EOFError, zlib.error, UnicodeError)

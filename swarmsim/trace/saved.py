@@ -16,12 +16,11 @@ run is added as extra keys: the first line has the file kind and the swarmsim ve
 
 from __future__ import annotations
 
-import hashlib
 import json
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from .events import GOSSIP_EVENTS, RunEnded
+from .events import RunEnded
 from .recorder import Trace
 
 VERSION_KEY = "swarmsim"
@@ -56,39 +55,3 @@ class SavedTrace(Trace):
     @property
     def is_truncated(self) -> bool:
         return self.result is None if self.version else not any(self.of(RunEnded))
-
-
-class UnversionedDigest:
-    """A digest calculator for old trace files, which do not contain the digest that their run printed.
-
-    The earliest releases hashed every line, and later ones leave out gossip. Files of the earliest releases are
-    recognized by the absence of the fields in `_ADDED_LATER`.
-    """
-
-    _GOSSIP = frozenset(kind.__name__ for kind in GOSSIP_EVENTS)
-    _ADDED_LATER = (("StepSent", "stops"), ("FaultStarted", "stops"), ("ServiceChanged", "run_time"))
-
-    def __init__(self) -> None:
-        self._all, self._without_gossip = hashlib.sha256(), hashlib.sha256()
-        self._numbers = [0]  # for each `seq`, the event's number when gossip is left out
-        self._count = 0  # the number of events other than gossip
-        self._is_earliest = False
-
-    def add(self, event: Mapping[str, Any]) -> None:
-        self._is_earliest |= any(event["ev"] == kind and field not in event for kind, field in self._ADDED_LATER)
-        self._all.update(self._line(event))
-        cause = self._numbers[event["cause"]]
-        if event["ev"] in self._GOSSIP or event["ev"] == "ManagersListed":
-            self._numbers.append(cause)
-            return
-        self._count += 1
-        self._numbers.append(self._count)
-        self._without_gossip.update(self._line({**event, "seq": self._count, "cause": cause}))
-
-    def hexdigest(self) -> str:
-        return (self._all if self._is_earliest else self._without_gossip).hexdigest()
-
-    @staticmethod
-    def _line(event: Mapping[str, Any]) -> bytes:
-        separator = "" if event["seq"] == 1 else "\n"
-        return (separator + json.dumps(event, sort_keys=True, separators=(",", ":"))).encode()

@@ -19,6 +19,7 @@ from swarmsim.scenario.faults import BY_VERB, FAULTS
 from swarmsim.scenario.sections import entries
 from swarmsim.trace.disturbs import Effect
 from swarmsim.trace.events import FaultEnded, FaultStarted, RepairMade
+from tests.support.entries import completed
 
 STACK = """
 cluster: {managers: 3, workers: 2}
@@ -152,8 +153,8 @@ def test_recover_ends_a_fault_under_another_verb(verb: str) -> None:
 def test_an_older_trace_gets_the_effect_that_its_verb_declares() -> None:
     for fault in FAULTS:
         if fault.effect is Effect.OTHER or fault.effect == fault.verb:
-            assert FaultStarted("entry", fault.verb, (), (), None, "").effect is fault.effect
-            assert FaultEnded("entry", fault.verb, ()).effect is fault.effect
+            assert completed(FaultStarted("f", fault.verb, (), (), None, ""), "declared_effect").effect is fault.effect
+            assert completed(FaultEnded("f", fault.verb, ()), "declared_effect").effect is fault.effect
     assert set(Effect) == {fault.effect for fault in FAULTS}
 
 

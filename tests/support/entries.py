@@ -2,15 +2,28 @@
 
 from __future__ import annotations
 
+from typing import TypeVar
+
 from swarmsim.scenario import faults, steps
+from swarmsim.trace.earlier_fields import EARLIER_FIELDS
 from swarmsim.trace.events import FaultEnded, FaultStarted, StepSent
+
+Event = TypeVar("Event", StepSent, FaultStarted, FaultEnded)
+
+
+def completed(event: Event, *fields: str) -> Event:
+    """Derive these fields from the event's verb and text."""
+    for field in fields:
+        event = event._replace(**{field: EARLIER_FIELDS[type(event)][field](event)})
+    return event
 
 
 def step_sent(entry: str, verb: str, target: str, detail: str = "", via: str = "m1") -> StepSent:
     step = steps.BY_VERB.get(verb, steps.Step)
     selector_fields = getattr(step, "selector_fields", {})
     nodes = tuple(target.split(", ")) if selector_fields.get(verb) in ("nodes", "host") else ()
-    return StepSent(entry, verb, target, detail, via, nodes, step.stops_containers, step.starts_updates)
+    event = StepSent(entry, verb, target, detail, via, nodes, step.stops_containers, step.starts_updates)
+    return completed(event, "declared")
 
 
 def fault_started(
@@ -27,8 +40,9 @@ def fault_started(
     is_instantaneous = "for_" not in fault.model_fields
     properties = detail, is_instantaneous, tasks, fault.stops_containers, fault.model_construct().crash_kind
     event = FaultStarted(entry, kind, () if tasks else targets, peers, duration, *properties)
-    return event._replace(direction="both", share_ppm=1_000_000) if kind == "partition" and not detail else event
+    return completed(event, *EARLIER_FIELDS[FaultStarted])
 
 
 def fault_ended(entry: str, kind: str, nodes: tuple[str, ...]) -> FaultEnded:
-    return FaultEnded(entry, kind, nodes, faults.BY_VERB[kind].model_construct().crash_kind)
+    fault = faults.BY_VERB[kind]
+    return FaultEnded(entry, kind, nodes, fault.model_construct().crash_kind, declared_effect=fault.effect.value)

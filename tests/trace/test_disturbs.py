@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
@@ -13,7 +14,9 @@ from swarmsim.scenario.action import Action
 from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import FaultStarted, StepSent, SwarmReady
+from swarmsim.trace.reader import read_trace
 from swarmsim.trace.recorder import Trace
+from tests.support.entries import completed
 
 KILL = {"at": "11s", "kill": "web.1"}
 
@@ -69,11 +72,7 @@ def test_the_bound_allows_for_a_pull_that_a_registry_fault_has_delayed(fault: di
 
 def test_the_trace_records_the_declaration_without_changing_the_digest() -> None:
     trace = run({"at": "10s", "drain": "w1"}, {"at": "11s", "disk": "m3", "is": "full", "for": "1s"}).trace
-    older = Trace()
-    for _, at, cause, event in trace:
-        if isinstance(event, FaultStarted):
-            event = event._replace(declared="", is_="")
-        older.record(event._replace(declared="") if isinstance(event, StepSent) else event, at, cause)
+    older = read_trace((re.sub(r'"(declared|is_)":"\w*",', "", line) for line in trace.lines()), "older.jsonl")
 
     entries = [[r.event for r in each.of(FaultStarted, StepSent)] for each in (trace, older)]
 
@@ -103,4 +102,4 @@ def test_the_trace_records_the_declaration_without_changing_the_digest() -> None
     ],
 )
 def test_an_older_trace_gives_a_verb_what_it_declares_today(verb: str) -> None:
-    assert StepSent("entry", verb, "", "", "m1").disturbs is VERBS[verb].disturbs
+    assert completed(StepSent("entry", verb, "", "", "m1"), "declared").disturbs is VERBS[verb].disturbs

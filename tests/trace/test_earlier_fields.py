@@ -42,6 +42,12 @@ def as_in_0_4_0(line: str) -> str:
         ({"disk": "m2", "is": "full"}, "disk_problem", {"full"}),
         ({"corrupt": "m2", "what": "log"}, "disk_problem", {"corrupt"}),
         ({"corrupt": "m2", "what": "key"}, "disk_problem", set()),
+        ({"partition": "w1", "direction": "in"}, "direction", {"in"}),
+        ({"delay": "w1", "by": "5ms"}, "direction", {"both"}),
+        ({"loss": "w1", "share": "12.5%", "direction": "out"}, "share_ppm", {0, 125_000}),
+        ({"loss": "w1", "share": "100%"}, "share_ppm", {0, 1_000_000}),
+        ({"disk": "m3", "is": "stalled"}, "is_", {"stalled"}),
+        ({"freeze": "w1", "for": "1s"}, "declared_effect", {"crash", "freeze"}),
     ],
 )
 def test_an_older_trace_gets_the_fields_of_a_new_one(entry: dict[str, Any], field: str, values: set[Any]) -> None:

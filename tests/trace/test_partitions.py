@@ -14,6 +14,7 @@ from swarmsim.trace.events import UNHASHED_FIELDS, FaultStarted, SwarmReady
 from swarmsim.trace.partitions import CONTROL, VXLAN, Partitions
 from swarmsim.trace.reader import read_trace
 from swarmsim.trace.recorder import Trace
+from tests.support.entries import fault_started
 
 NODES = ("m1", "m2", "m3", "w1", "w2", "w3")
 Side = tuple[str, ...]
@@ -23,9 +24,7 @@ def partitions(*cuts: tuple[Side, Side]) -> Partitions:
     trace = Trace()
     trace.record(SwarmReady("m1", NODES[:3], NODES[3:]), 0, 0)
     for i, (nodes, peers) in enumerate(cuts):
-        trace.record(
-            FaultStarted(f"p{i}", "partition", nodes, peers, None, "", direction="both", share_ppm=10**6), 1, 0
-        )
+        trace.record(fault_started(f"p{i}", "partition", nodes, peers), 1, 0)
     return Partitions(trace)
 
 
@@ -91,6 +90,7 @@ def test_a_trace_without_direction_and_share_has_the_same_faults_and_digest(entr
 
     old = read_trace(lines, "old")
 
-    assert next(trace.of(FaultStarted)).event.direction and not next(old.of(FaultStarted)).event.direction
+    assert "direction" in added["FaultStarted"]
+    assert next(old.of(FaultStarted)).event.direction == next(trace.of(FaultStarted)).event.direction != ""
     assert Partitions(old).at(2_000_000).faults == Partitions(trace).at(2_000_000).faults
     assert old.run_digest == trace.digest()

@@ -11,13 +11,12 @@ import re
 from typing import NamedTuple
 
 from swarmsim.version import __version__
+from ..earlier_files import OLD_SESSION
 
 SESSION = "session"
 
 _LEADING_COMMENTS = re.compile(r"(\s*#.*\n|---\s*\n)*")
 _STAMP = re.compile(r"^# Saved by swarmsim (\S+): (\w+)\.(?: Result (\w+)\.)?", re.MULTILINE)
-#: Matches the comments of older sessions, which do not name a release.
-_OLD_SESSION = re.compile(r"^# (Recorded by `swarmsim serve`|Recorded from a live|Played by hand)", re.MULTILINE)
 _DIGEST = re.compile(r"\. Digest ([0-9a-f]{12})\.")
 
 
@@ -57,4 +56,4 @@ def read_stamp(text: str, has_live_entries: bool) -> Stamp | None:
     if match := _STAMP.search(top):
         release, kind, state = match.groups(default="")
         return Stamp(kind, release, state, digest)
-    return Stamp(SESSION, release="", digest=digest) if has_live_entries or _OLD_SESSION.search(top) else None
+    return Stamp(SESSION, release="", digest=digest) if has_live_entries or OLD_SESSION.search(top) else None

@@ -6,7 +6,6 @@ An expectation has a subject (`service: web`), a property (`running: 3`), and op
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from copy import copy
 from typing import Any
@@ -27,7 +26,6 @@ from ..language.time_refs import STEADY, AnchorResolver, TimeRef
 from ..language.vocabulary import FUTURE_KEYS
 from .event_counts import parse_event_fields
 
-_OLD_TEST = re.compile(r"(?:#.*\n)*# Played by hand\.\r?\n((?:#.*\n)*)# Saved by swarmsim 0\.6\.0: scenario\.")
 _END = TimeRef("end")
 _PERIOD_KEYS = ("within", "reached_within", "after", "from", "until")
 
@@ -129,33 +127,6 @@ def parse_expectations(
         return []
     parsed = [_parse_expectation(i, item, known, ("expect", i), problems, check_anchors) for i, item in enumerate(data)]
     return [e for e in parsed if e is not None]
-
-
-def allowing_repair(item: dict[str, Any], broken: list[str]) -> dict[str, Any]:
-    """Return an item of `expect` that also holds once the `broken` services are repaired."""
-    if not broken or item.keys().isdisjoint(("service", "restored_within")):
-        return item
-    if item.get("service") in broken and len(item) == 2:  # it has no time, so it is about the end
-        if item.get("update") in ("updating", "paused", "rollback_started", "rollback_paused"):
-            item = {"service": item["service"], "running": 0}  # any state will do
-        for key in item.keys() & {"running", "completed"}:
-            item = item | {key: f"{str(item[key]).partition('..')[0] or 0}.."}
-    # A repair can move the tasks of every service away from a fault, and the expectation is then untested.
-    return item | {"nothing_happens": True}
-
-
-def upgraded_expectations(expect: list[Any], text: str) -> list[Any]:
-    """Return the valid `expect` of a file with this `text`, as it was meant if it is a test that 0.6.0 saved.
-
-    Such a test has exact counts, and names its broken services only in a comment. It does not say which services needed
-    its waiver, so that covers all those that it names. Later tests are stamped `test`, and are read as written.
-    """
-    if not (header := _OLD_TEST.match(text)):
-        return expect
-    broken = re.findall(r"(\S+) (?:does not recover|never ends)", header[1])
-    broken += [item["service"] for item in expect if item.get("update") in ("paused", "rollback_paused")]
-    named = sorted({*broken, *(item["service"] for item in expect if "service" in item)})
-    return [e | {"services": named} if e == {"convergence": "waived"} else allowing_repair(e, broken) for e in expect]
 
 
 def _parse_expectation(

@@ -24,6 +24,7 @@ from swarmsim.errors import ApiError, ClientError
 from swarmsim.text import describe_value, quoted_number_error
 from swarmsim.trace.events import ClientSaid, StepAnswered, StepSent
 from .. import action
+from ..earlier_files import upgraded_error_text
 
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
@@ -43,17 +44,6 @@ IMAGE_LABEL = "com.docker.stack.image"
 
 #: A SimPy generator that makes API calls and waits for their answers.
 ApiCalls = Generator[Any, Any, Any]
-
-#: Error texts of earlier swarmsim versions -> Docker's texts, so that scenarios that quote the old ones still match.
-_OUTDATED_TEXTS = {
-    "Cannot connect to the Docker daemon. Is": "Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is",
-    "Failed to remove some resources from stack": "failed to remove some resources from stack",
-}
-#: Earlier versions also put gRPC's prefix before errors that come from the engine or the client.
-_OUTDATED_PREFIX = re.compile(
-    r"^rpc error: code = \w+ desc = "
-    r"(?=Cannot connect|This node is|Timeout was|error during connect|scale can|max-concurrent can|\w+ \S+ not found$)"
-)
 
 
 def _parse_retry(value: Any) -> Micros:
@@ -77,10 +67,7 @@ def _parse_error_text(value: Any) -> str:
         raise ValueError(
             "an empty string would match every error; write part of Docker's message, such as `no suitable node`"
         )
-    updated = _OUTDATED_PREFIX.sub("", parse_text(value))
-    for old, new in _OUTDATED_TEXTS.items():
-        updated = updated.replace(old, new)
-    return updated
+    return upgraded_error_text(parse_text(value))
 
 
 def format_scalar(value: Any) -> str:

@@ -39,7 +39,7 @@ from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.language.schema import as_list
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.portable import latest_contents, with_contents, with_stack_items, without_secrets
-from swarmsim.scenario.sections.expectations import allowing_repair
+from swarmsim.scenario.repairs import allowing_repair
 from swarmsim.text import count_of, join_and
 from swarmsim.trace.events import ContainerExited, StepSent
 from .own_stack import side_files

@@ -19,7 +19,7 @@ DUPLICATE = "the old web.1 on w1 ran concurrently with its replacement for 90.0 
 @pytest.mark.parametrize(
     ("kind", "fields", "text"),
     [
-        ("disk", {"detail": "full"}, "`disk w1, w2: full` (until the end)"),
+        ("disk", {"detail": "full", "is_": "full"}, "`disk w1, w2: full` (until the end)"),
         ("partition", {"peers": ("m1",)}, "`partition w1, w2` (from m1, until the end)"),
         ("partition", {"peers": ("w2", "w1")}, "`partition w1, w2` (from each other, until the end)"),
         ("partition", {"peers": ("w2",), "groups": (("w1",), ("w2",))}, "`partition into [w1], [w2]` (until the end)"),

@@ -29,6 +29,7 @@ from swarmsim.trace.events import (
 )
 from swarmsim.trace.recorder import Trace
 from tests.support import nightly
+from tests.support.entries import fault_ended, fault_started
 from tests.swarm.gossip.load_balancer import LoadBalancer
 
 NODES = ("n1", "n2", "n3")
@@ -99,7 +100,7 @@ class TraceBuilder:
         if entry in self.cuts:
             self.add(FaultEnded(entry, "partition", (node,)))
         else:
-            self.add(FaultStarted(entry, "partition", (node,), others, None, ""))
+            self.add(fault_started(entry, "partition", (node,), others))
             if port:
                 self.add(PortBlocked(entry, port))
         self.cuts ^= {entry}
@@ -107,9 +108,9 @@ class TraceBuilder:
     def listen(self, node: str, peer: str) -> None:
         entry = f"ear {node}"
         if entry in self.cuts:
-            self.add(FaultEnded(entry, "eavesdrop", (node,)))
+            self.add(fault_ended(entry, "eavesdrop", (node,)))
         else:
-            self.add(FaultStarted(entry, "eavesdrop", (node,), (peer,), None, ""))
+            self.add(fault_started(entry, "eavesdrop", (node,), (peer,)))
         self.cuts ^= {entry}
 
 

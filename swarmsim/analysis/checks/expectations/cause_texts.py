@@ -55,7 +55,7 @@ def describe_entry(entry: TimelineAction, in_full: bool = False) -> str:
         verb, text = event.kind, f"{event.kind} {format_targets(', '.join(event.tasks or event.nodes), MAX_TARGETS)}"
         if event.groups:
             text = f"{verb} {format_groups(event)}"
-        if state := event.is_ or event.disk_state:
+        if state := event.is_:
             text += f": {state}"
         if in_full:
             facts = [event.detail if event.detail != state else "", _describe_peers(event), _describe_duration(entry)]
