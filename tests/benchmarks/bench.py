@@ -3,8 +3,8 @@
     make bench        (or: python tests/benchmarks/bench.py [--quick] [--only SECTION])
 
 The figures are stored in `figures.json`, from which `make docs` generates docs/reference/benchmarks.md. A full run
-takes about ten minutes, and nothing here passes or fails. `make clean bench PYTHON=python3.14` uses another
-interpreter. To compare two versions of swarmsim on a machine whose speed varies, alternate between them.
+takes about twenty minutes and needs the docker CLI, and no figure passes or fails. `make clean bench PYTHON=python3.14`
+uses another interpreter. To compare two versions of swarmsim on a machine whose speed varies, alternate between them.
 """
 
 from __future__ import annotations
@@ -26,7 +26,15 @@ import simpy
 sys.path.insert(0, str(Path(__file__).parents[2]))  # so that it runs as a script
 
 from docs.generate.figures import measured_table
-from tests.benchmarks import cluster_bench, large_bench, raft_bench, scheduler_bench, small_bench, sweep_bench
+from tests.benchmarks import (
+    cluster_bench,
+    command_bench,
+    large_bench,
+    raft_bench,
+    scheduler_bench,
+    small_bench,
+    sweep_bench,
+)
 from tests.benchmarks.measuring import Table
 
 FIGURES = Path(__file__).with_name("figures.json")
@@ -42,6 +50,7 @@ SECTIONS: dict[str, Callable[[int], Table]] = {
     "Raft": raft_bench.rows,
     "The scheduler": scheduler_bench.passes,
     "Small swarms": small_bench.rows,
+    "Commands": command_bench.rows,
     "Sweeps": sweep_bench.rows,
 }
 

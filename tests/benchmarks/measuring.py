@@ -6,17 +6,19 @@ The results are therefore comparable between machines, and on a machine whose sp
 from __future__ import annotations
 
 import gc
+import os
 import resource
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Container, Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
 
 import simpy
 
+ROOT = Path(__file__).parents[2]
 UNIT_TIMEOUTS = 100_000
 
 
@@ -65,6 +67,22 @@ def measure(name: str, run: Callable[[], int], repeats: int, note: str = "") -> 
         units.append(took / ((before + unit()) / 2))
         seconds.append(took)
     return Row(name, events, median(units), median(seconds), note)
+
+
+def process_seconds(arguments: Sequence[str], codes: Container[int], folder: Path = ROOT) -> float:
+    """Return the CPU seconds of `python ARGUMENTS`, including its startup and all child processes.
+
+    It must end with one of the exit codes, and not by an exception, which also gives 1. Compiled modules are cached, as
+    they are in an installation.
+    """
+    before = resource.getrusage(resource.RUSAGE_CHILDREN)
+    environment = {**os.environ, "PYTHONPATH": str(ROOT), "PYTHONDONTWRITEBYTECODE": ""}
+    run = [sys.executable, *arguments]
+    done = subprocess.run(run, check=False, capture_output=True, text=True, env=environment, cwd=folder)
+    after = resource.getrusage(resource.RUSAGE_CHILDREN)
+    if done.returncode not in codes or "Traceback" in done.stderr:
+        raise RuntimeError(f"{arguments} exited with {done.returncode}:\n{done.stdout}{done.stderr}")
+    return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
 
 
 def peak(script: str, *arguments: str) -> int:

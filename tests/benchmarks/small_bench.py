@@ -5,21 +5,15 @@ They measure CPU time, which is least affected by other programs on the machine.
 
 from __future__ import annotations
 
-import os
-import resource
-import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Callable
-from pathlib import Path
 from statistics import median
 
 import swarmsim
 from swarmsim.runner.run import infrequent_gc
-from tests.benchmarks.measuring import Table, table, unit
+from tests.benchmarks.measuring import Table, process_seconds, table, unit
 
-ROOT = Path(__file__).parents[2]
 SEEDS = 20
 BASE_RUNS = 10
 RUNS = 40  # the cost of a thousand runs is extrapolated from this many
@@ -39,17 +33,7 @@ def timed(run: Callable[[], object]) -> float:
 
 
 def command(*arguments: str) -> float:
-    """Return the CPU seconds of a command, including Python's startup and all child processes.
-
-    Compiled modules are cached, as they are in an installation.
-    """
-    before = resource.getrusage(resource.RUSAGE_CHILDREN)
-    environment = {**os.environ, "PYTHONPATH": str(ROOT), "PYTHONDONTWRITEBYTECODE": ""}
-    run = [sys.executable, "-m", "swarmsim", *arguments]
-    done = subprocess.run(run, check=False, capture_output=True, env=environment, cwd=ROOT)
-    assert done.returncode in (0, 1), done.stderr.decode()  # 1 means that a check failed
-    after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+    return process_seconds(["-m", "swarmsim", *arguments], codes=(0, 1))  # 1 means that a check failed
 
 
 def thousand_runs(*arguments: str) -> float:

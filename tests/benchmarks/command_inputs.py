@@ -1,0 +1,98 @@
+"""Generates the files that `command_bench` gives to the commands. The same size always gives the same stack."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from contextlib import chdir
+from pathlib import Path
+from random import Random
+from typing import Any
+
+from tests.advice.why.dumps import CRASHES, Json, Services, save_dump, write_stack
+from tests.benchmarks.measuring import ROOT, process_seconds
+
+CLUSTER = {"managers": 3, "workers": 3}
+
+
+def service(number: int) -> Json:
+    """Return a service that survives any one failure. It may publish a port, and may use an earlier service."""
+    rng = Random(number)
+    keys: Json = {
+        "image": f"app{number}:1",
+        "healthcheck": {"test": ["CMD", "check"], "interval": f"{rng.choice((2, 5, 10))}s"},
+        "deploy": {
+            "replicas": rng.randint(2, 4),
+            "update_config": {"order": rng.choice(("start-first", "stop-first")), "delay": f"{rng.randint(0, 5)}s"},
+            "resources": {"reservations": {"memory": f"{rng.choice((16, 32, 64))}M"}},
+        },
+    }
+    if rng.random() < 0.3:
+        keys["ports"] = [f"{8000 + number}:80"]
+    if number and rng.random() < 0.6:
+        keys["environment"] = {"API_URL": f"http://s{rng.randrange(number)}:80"}
+    return keys
+
+
+def changed(services: Services, **keys: Any) -> Services:
+    """Return the services with a new image and these keys in every third, so that what is wrong grows with the size."""
+    return services | {name: services[name] | {"image": f"{name}:2", **keys} for name in list(services)[::3]}
+
+
+def scenario(services: Services, within: str) -> Json:
+    """Return a scenario in which each service must be restored in this time after a worker has crashed."""
+    return {
+        "cluster": CLUSTER,
+        "services": services,
+        "timeline": [{"at": "40s", "crash": "w1", "for": "40s"}, {"at": "100s", "crash": "leader", "for": "20s"}],
+        "expect": [{"service": name, "restored_within": within} for name in services],
+    }
+
+
+def lesson(steps: int, leader: str) -> Json:
+    """Return a lesson whose steps all claim that this node leads."""
+    step = {"text": "Time passes.", "result": "Nothing has changed.", "facts": [{"leader": leader}]}
+    return {
+        "cluster": {"managers": 5, "probes": "exact", "raft": {"rules": "textbook", "elected": True}},
+        "duration": f"{steps}s",
+        "x-lesson": {
+            "title": "Heartbeats",
+            "summary": "A leader stays in office.",
+            "view": "raft",
+            "steps": [{"title": f"Second {n}", "until": f"{n}s", **step} for n in range(1, steps + 1)],
+        },
+    }
+
+
+def write_inputs(folder: Path, size: int) -> None:
+    """Write the inputs with this many services, steps or submissions. Those named `bad` get a failing verdict."""
+    services = {f"s{number}": service(number) for number in range(size)}
+    updated, crashing = changed(services), changed(services, **{"x-sim": CRASHES})
+    documents = {
+        "good.yaml": scenario(services, "2m"),
+        "bad.yaml": scenario(services, "1s"),
+        "good-lesson.yaml": lesson(size, "m1"),
+        "bad-lesson.yaml": lesson(size, "m2"),
+    }
+    with chdir(folder):
+        for name, document in documents.items():
+            Path(name).write_text(json.dumps(document, indent=1), encoding="utf-8")
+        write_stack("stack.yml", services)
+        write_stack("good-update.yml", updated)
+        write_stack("bad-update.yml", crashing)
+        write_stack("bad-keys.yml", changed(services, enviroment={}))
+        write_stack(
+            "bad-volumes.yml",
+            changed(services, image="postgres:16", deploy={}, volumes=["data:/var/lib/postgresql/data"]),
+        )
+        for name, version in (("good", updated), ("bad", crashing)):
+            save_dump(services, version, cluster=CLUSTER, after="2m")
+            Path("dump.json").rename(f"{name}-dump.json")
+    shutil.copy(ROOT / "tests/lab/raft_solution.py", folder / "good.py")
+    process_seconds(["-m", "swarmsim", "run", "good.yaml", "-q", "--trace", "trace.jsonl"], [0], folder)
+    process_seconds(["-m", "swarmsim", "lab", "start", "raft", "skeleton"], [0], folder)
+    shutil.copy(folder / "skeleton/raft.py", folder / "bad.py")
+    for name in ("good", "bad"):
+        (folder / f"{name}-class").mkdir()
+        for number in range(size):
+            shutil.copy(folder / f"{name}.py", folder / f"{name}-class/student{number}.py")
