@@ -202,9 +202,10 @@ def transfer_leadership(cluster: Cluster, to: str) -> None:
 
 def test_a_member_asks_a_peer_for_the_address_of_an_unknown_leader() -> None:
     """The member's log lacks the entry that added the leader (transport, TestSendUnknown)."""
-    cluster = swarmsim.Cluster(3, 0)
+    swarm = swarmsim.Cluster(3, 0)
+    cluster = swarm.simulation.cluster
     run_for(cluster, 3)
-    cluster.partition("m3", for_="20s")  # from m1 and m2 only; m4 will reach it
+    swarm.partition("m3", for_="20s")  # from m1 and m2 only; m4 will reach it
     add_new_leader(cluster)
     before = sorted(member(cluster, "m3").members())
     run_for(cluster, 20)
