@@ -1,7 +1,7 @@
 """The last line of a run says that a service was down, and that of a PASS that requests were lost.
 
-It may leave out either only for two worse things. Both are found here in the trace's raw events.
-`test_lasting_harm.py` has the law on harm that fails a run.
+It may leave out either only for two worse things, or if the line is full. Both are found here in the trace's raw
+events. `test_lasting_harm.py` has the law on harm that fails a run.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ Data = dict[str, Any]
 NODES = ["m1", "w1", "w2", "w3"]
 CLIENT_START, CLIENT_END = 8, 98
 #: The words with which the last line names each kind of impact, from the worst to the least.
-WORDS = ["without its data", "ends with", "was down", "lost [1-9]"]
+WORDS = ["without its data", "ends with", "was (down|unreachable)", "lost [1-9]"]
 RANK = {"down": 2, "requests": 3}
 
 
@@ -92,9 +92,11 @@ def was_down(result: swarmsim.Result) -> bool:
 
 
 def is_named(kind: str, last_line: str) -> bool:
-    """Return whether the line names this kind of impact, or two worse ones."""
-    named = [bool(re.search(words, last_line)) for words in WORDS]
-    return named[RANK[kind]] or sum(named[: RANK[kind]]) >= 2
+    """Return whether the line names this kind of impact, or two worse ones, or has no room for the next one."""
+    if len(last_line) + len(" · agent was unreachable 2 times, for 100.0 s in all") >= 200:
+        return True
+    named = [len(re.findall(words, last_line)) for words in WORDS]
+    return bool(named[RANK[kind]]) or sum(named[: RANK[kind]]) >= 2
 
 
 @pytest.mark.parametrize("seed", nightly.first(12, range(20, 320)))

@@ -17,7 +17,7 @@ from swarmsim.blocks import one_line
 from swarmsim.scenario.language.properties import PROPERTIES
 from swarmsim.text import count_of, last_line, strip_error, with_short_digests
 from ..history.long_runs import is_long
-from .convergence.slots import NO_LEADER, OUTDATED, TOO_MANY
+from .convergence.slots import BROKEN_RELEASE, NO_LEADER, OUTDATED, TOO_MANY
 from .harms import HarmKind
 from .impact import Impact, Kind, describe_impact, describe_needs, lasting_states
 from .result import RunResult
@@ -48,21 +48,26 @@ class Conclusion(NamedTuple):
     def text(self, width: int = MAX_LINE) -> str:
         """Return the answer, and as much of the rest as fits into the width."""
         more = f", and {count_of(self.more, f'more {self.more_noun}')}" if self.more else ""
-        parts = [more, *(f" · {fact}" for fact in self.needs)]
-        for impact in self.impact:
-            parts += [f" · {impact.service} {impact.fact}", impact.others]
+        needs = [more, *(f" · {fact}" for fact in self.needs)]
+        for answer in map(one_line, (self.answer, self.brief or self.answer)):
+            for facts in self._impacts_to_try():
+                if len(text := " · ".join([answer + "".join(needs), *facts])) <= width:
+                    return text
+        while needs and len("".join(needs)) > width - min(len(answer), MIN_ANSWER):
+            needs.pop()
+        rest = "".join(needs)
+        return _without_middle(answer, width - len(rest)) + rest
+
+    def _impacts_to_try(self) -> Iterator[list[str]]:
+        """Yield ever fewer impacts, each time with and without the other services that they name."""
+        full, short = [*map(str, self.impact)], [f"{impact.service} {impact.fact}" for impact in self.impact]
         if self.uptime:  # only lost data and replicas that stay away matter more
             lasting = sum(impact.kind <= Kind.MISSING for impact in self.impact)
-            parts.insert(1 + len(self.needs) + 2 * lasting, f" · {self.uptime}")
-        kept = 1 + len(self.needs)
-        for answer in map(one_line, (self.answer, self.brief or self.answer)):
-            for count in range(len(parts), kept - 1, -1):
-                if len(text := answer + "".join(parts[:count])) <= width:
-                    return text
-        while kept and len("".join(parts[:kept])) > width - min(len(answer), MIN_ANSWER):
-            kept -= 1
-        rest = "".join(parts[:kept])
-        return _without_middle(answer, width - len(rest)) + rest
+            full.insert(lasting, self.uptime)
+            short.insert(lasting, self.uptime)
+        for count in range(len(full), -1, -1):
+            for named in range(count, -1, -1):
+                yield full[:named] + short[named:count]
 
     def line(self, start: str, *facts: str, code: int) -> str:
         """Return a command's last line, which begins with `start`."""
@@ -116,7 +121,7 @@ def _stated_by(verdict: Verdict, result: RunResult) -> Iterator[tuple[Kind, str]
     for first in () if verdict.passed else verdict.violations[:1]:
         if first.kind in _STATED_BY:
             yield _STATED_BY[first.kind], first.service
-        elif first.kind in (OUTDATED, TOO_MANY) and first.facts["update"]:
+        elif first.kind == BROKEN_RELEASE or (first.kind in (OUTDATED, TOO_MANY) and first.facts["update"]):
             yield Kind.PAUSED, first.service
 
 

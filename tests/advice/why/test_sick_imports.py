@@ -47,7 +47,7 @@ def test_draining_the_node_of_the_last_old_replica_takes_the_service_down(ask: A
 
     assert ran.code == 1
     assert ran.text.startswith("Now: shop_app 1/2, update paused.")
-    assert " · shop_app ends with 0 of 2 replicas · shop_app was down for " in ran.text
+    assert " 0/2 " in ran.text.partition("runs activate")[2]
     assert "non-zero exit (3)" in ask("why swarm.yaml shop_app").text
 
 

@@ -195,6 +195,7 @@ def test_the_least_impact_gives_way_first_and_the_reason_last() -> None:
 
     assert list(dict.fromkeys(map(conclusion.text, range(90, 20, -1)))) == [
         "it failed: a long reason · no leader · db was down, and more · web was at 1/2",
+        "it failed: a long reason · no leader · db was down · web was at 1/2",
         "it failed: a long reason · no leader · db was down, and more",
         "it failed: a long reason · no leader · db was down",
         "it failed: a long reason · no leader",
@@ -238,7 +239,7 @@ def test_a_paused_update_is_named_once(expect: list[Keys]) -> None:
 
     line = lines_of(run({"web": web}, BROKEN_UPDATE, expect=expect))[-1]
 
-    assert line.count("is paused") + line.count("`paused`") == 1
+    assert sum(map(line.count, ("is paused", "stays paused", "`paused`"))) == 1
 
 
 @pytest.mark.parametrize(("code", "needs"), [(1, ("job keeps failing, with 0 of 2 completions",)), (0, ())])
