@@ -62,8 +62,21 @@ def test_a_version_stays_in_its_folder(tmp_path):
 
 
 @pytest.fixture(scope="module")
-def address(tmp_path_factory):
-    env = os.environ | dict.fromkeys(("PATH", "XDG_DATA_HOME", "XDG_CACHE_HOME"), str(tmp_path_factory.mktemp("home")))
+def home(tmp_path_factory):
+    return tmp_path_factory.mktemp("home")
+
+
+@pytest.fixture
+def address(shared_server, home):
+    """The address of a server on which no test has left its progress."""
+    for file in home.glob("swarmsim/labs/progress/*"):
+        file.unlink()
+    return shared_server
+
+
+@pytest.fixture(scope="module")
+def shared_server(home):
+    env = os.environ | dict.fromkeys(("PATH", "XDG_DATA_HOME", "XDG_CACHE_HOME"), str(home))
     command = [
         sys.executable,
         "-m",

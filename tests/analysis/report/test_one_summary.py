@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 import swarmsim
 from swarmsim.analysis.report.failures import failures_to_print
 from swarmsim.analysis.report.json_causes import report_to_json
+from swarmsim.text import format_length
 from tests.support import nightly
 
 #: Matches `1 of 4 for 72.6 s in an outage of 108.7 s` in the figure.
@@ -60,8 +61,10 @@ def test_the_figure_and_the_page_have_the_numbers_of_the_json(timeline: list[Any
     data, figure = report_to_json(result), result.plot()
     page = unescape(re.sub("<[^>]+>", "", re.sub("<script.*?</script>", "", result.html(), flags=re.DOTALL)))
 
-    in_figure = LABEL.findall("\n".join(text.get_text() for axes in figure.axes for text in axes.texts))
-    assert bool(in_figure) == bool(data["outages"])
+    texts = [text.get_text() for axes in figure.axes for text in axes.texts]
+    in_figure = LABEL.findall("\n".join(texts))
+    only_lengths = {format_length(round(outage["duration"] * 1e6)) for outage in data["outages"]} & {*texts}
+    assert bool(in_figure or only_lengths) == bool(data["outages"])
     assert [label for label in in_figure if not is_one_of(label, data["outages"])] == []
     rows = "".join(text.get_text() for part in (figure, *figure.axes) for text in part.texts)
     for failure in data["failures"]:

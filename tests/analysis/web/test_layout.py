@@ -60,16 +60,29 @@ def axe() -> str:
 
 
 @pytest.fixture(scope="module")
-def learn(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+def home(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return tmp_path_factory.mktemp("home")
+
+
+@pytest.fixture
+def learn(server: str, home: Path) -> str:
+    """The address of a server on which no test has left its progress."""
+    for file in home.glob("swarmsim/labs/progress/*"):
+        file.unlink()
+    return server
+
+
+@pytest.fixture(scope="module")
+def server(home: Path) -> Iterator[str]:
     """The address of `swarmsim learn`. It cannot find npm, so it downloads nothing."""
-    env = os.environ | dict.fromkeys(("PATH", "XDG_DATA_HOME", "XDG_CACHE_HOME"), str(tmp_path_factory.mktemp("home")))
+    env = os.environ | dict.fromkeys(("PATH", "XDG_DATA_HOME", "XDG_CACHE_HOME"), str(home))
     command = [sys.executable, "-m", "swarmsim", "learn", "--no-browser"]
-    with subprocess.Popen(command, env=env, stdout=subprocess.PIPE, text=True) as server:
-        assert server.stdout
-        address = re.search(r"http\S+", server.stdout.readline())
+    with subprocess.Popen(command, env=env, stdout=subprocess.PIPE, text=True) as process:
+        assert process.stdout
+        address = re.search(r"http\S+", process.stdout.readline())
         assert address
         yield address[0]
-        server.terminate()
+        process.terminate()
 
 
 @pytest.fixture(scope="module")
