@@ -107,10 +107,10 @@ lowest: check-python
 windows: $(VENV)/.installed
 	.ci/windows
 
-bench: $(VENV)/.installed
+bench: $(VENV)/.installed-test
 	$(BIN)/python tests/benchmarks/bench.py
 
-bench-largest: $(VENV)/.installed
+bench-largest: $(VENV)/.installed-test
 	$(BIN)/python tests/benchmarks/bench.py --only 'The largest swarm'
 
 real: $(VENV)/.installed

@@ -58,5 +58,5 @@ def test_a_target_imports_only_what_it_installs(target: str) -> None:
 
     run = subprocess.run([sys.executable, "-c", program], cwd=ROOT, capture_output=True, text=True, check=False)
 
-    assert "pytest" in absent
+    assert "hatchling" in absent
     assert run.returncode == 0, run.stderr
