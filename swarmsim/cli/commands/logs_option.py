@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import io
 from typing import TYPE_CHECKING
 
 from .figure_process import import_plots
 
 if TYPE_CHECKING:
+    from swarmsim.analysis.plots.style import Picture
     from swarmsim.runner.result import Result
     from swarmsim.scenario.loader import Scenario
 
@@ -29,9 +29,7 @@ class LogsOption:
         self.moments, self.missing = find_moments(self.times, result.scenario, result.history, result.ended_at)
         return [f"logs not drawn: {reason}" for reason in self.missing]
 
-    def picture(self, file_format: str) -> bytes:
+    def figure(self) -> Picture:
         from swarmsim.analysis.plots.logs import logs_slide
 
-        picture = io.BytesIO()
-        logs_slide(self.history, self.moments, self.missing).savefig(picture, format=file_format)
-        return picture.getvalue()
+        return logs_slide(self.history, self.moments, self.missing)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import io
 from typing import TYPE_CHECKING
 
 from swarmsim.api.values import Micros, format_duration, parse_duration
@@ -12,6 +11,7 @@ from swarmsim.text import shell_quote
 from .figure_process import import_plots
 
 if TYPE_CHECKING:
+    from swarmsim.analysis.plots.style import Picture
     from swarmsim.runner.result import Result
     from swarmsim.scenario.loader import Scenario
 
@@ -64,9 +64,7 @@ class MessagesOption:
         option = shell_quote(f"{self.what}@{format_duration(diagram.next_start)}{rest}")
         return [f"next page: --messages {option}"]
 
-    def picture(self, file_format: str) -> bytes:
+    def figure(self) -> Picture:
         from swarmsim.analysis.plots.sequence import draw
 
-        picture = io.BytesIO()
-        draw(self.diagram).savefig(picture, format=file_format)
-        return picture.getvalue()
+        return draw(self.diagram)

@@ -10,7 +10,17 @@ import typer
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
 from .option_groups import with_overrides
-from .output import Force, Outputs, echo, figure_format, figure_path, is_file_name, output_option, safe_file_name
+from .output import (
+    Force,
+    Outputs,
+    echo,
+    figure_format,
+    figure_path,
+    is_file_name,
+    output_option,
+    safe_file_name,
+    write_figure,
+)
 from .parsing import reject_options
 from .progress import progress_line, run_progress
 from .report_options import FigureFile, FigureFolder, Json, Junit, Quiet, Strict
@@ -158,9 +168,10 @@ def run(
         print_run(result, quiet=quiet, everything=all_, figure=figure, written=written, figure_notes=figure_notes)
         sys.stdout.flush()
     finally:  # also if the output pipe is closed early
-        if figure is not None:
-            kind = figure_format(figure)
-            outputs.write("figure", [drawing.picture(kind) if drawing else draw(result, kind)])
+        if figure is not None and drawing:
+            write_figure(outputs, drawing.figure())
+        elif figure is not None:
+            outputs.write("figure", [draw(result, figure_format(figure))])
     return result.exit_code
 
 
