@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 
 from swarmsim.api.specs import ContainerSpec, Replicated, ServiceSpec, TaskSpec
 from swarmsim.text import Predicate
@@ -31,13 +32,13 @@ def unrouted(scenario: Scenario, other_services: Sequence[ServiceSpec] = ()) -> 
     """Yield the services that Traefik skips. The proxy may be among `other_services`, which are not checked."""
     specs = [*scenario.services.values(), *other_services]
     for service in scenario.services.values():
-        if flaw := missing_route(service, specs):
-            if flaw.reason == Mistake.NOT_A_BOOLEAN.value and _labels_use_variables(scenario, service.name):
-                flaw = flaw._replace(predicate=_MAY_GET_NO_ROUTE, doubt=_UNKNOWN_VALUE)
+        if flaw := missing_route(service, specs, partial(_labels_use_variables, scenario)):
             yield service.name, flaw
 
 
-def missing_route(service: ServiceSpec, specs: Sequence[ServiceSpec]) -> Flaw | None:
+def missing_route(
+    service: ServiceSpec, specs: Sequence[ServiceSpec], uses_variables: Callable[[str], bool] = lambda name: False
+) -> Flaw | None:
     """Return why the Traefik among `specs`, or one outside them, skips the service."""
     if service.mode == Replicated(0) or not is_exposed(service):
         return None
@@ -46,9 +47,10 @@ def missing_route(service: ServiceSpec, specs: Sequence[ServiceSpec]) -> Flaw | 
     mistake = next((route.mistake for route in routes if route.mistake), None)
     if mistake is None:
         return None
-    if all(route.mistake for route in routes):
-        return Flaw(_GETS_NO_ROUTE, mistake.value, _ADVICE[mistake])
-    return Flaw(_MAY_GET_NO_ROUTE, mistake.value, _ADVICE[mistake], _UNKNOWN_VERSION)
+    doubt = "" if all(route.mistake for route in routes) else _UNKNOWN_VERSION
+    if mistake is Mistake.NOT_A_BOOLEAN and uses_variables(service.name):
+        doubt = _UNKNOWN_VALUE
+    return Flaw(_MAY_GET_NO_ROUTE if doubt else _GETS_NO_ROUTE, mistake.value, _ADVICE[mistake], doubt)
 
 
 def traefiks_for(service: ServiceSpec, specs: Sequence[ServiceSpec]) -> list[ServiceSpec]:
