@@ -88,12 +88,12 @@ class Damage(NamedTuple):
         """
         same_kind = [case for case in (old, *old.cases) if case.kind == self.kind]
         alike = [case for case in same_kind if case.loses_leader == self.loses_leader]
-        with_leader = [case for case in (old, *old.cases) if not case.loses_leader]
-        if is_worst and (not with_leader or math.isinf(self.longest)):
+        keep_leader = [case for case in (old, *old.cases) if not case.loses_leader]
+        if is_worst and (not keep_leader or math.isinf(self.longest)):
             alike = [old, *same_kind]
         elif is_worst and not self.loses_leader:
-            decisive = [case for case in with_leader if kind_of(case.kind).affects_exit_code]
-            alike += (decisive or with_leader) if old.loses_leader else [old]
+            decisive = [case for case in keep_leader if kind_of(case.kind).affects_exit_code]
+            alike += (decisive or keep_leader) if old.loses_leader else [old]
         times = ((self.down, [case.down for case in alike]), (self.longest, [case.longest for case in alike]))
         return any(new > max(previous, default=math.inf) * (1 + TOLERANCE) + 1 for new, previous in times)
 
