@@ -113,3 +113,7 @@ def test_the_median_report_of_the_shipped_scenarios_has_at_most_38_lines(files: 
 
     assert median(sum(not line.text.startswith("PASS  ") for line in lines) for lines in reports) <= 38
     assert all(len(lines) <= MAX_LINES for count, lines in zip(entries, reports, strict=True) if count <= 10)
+
+
+def test_leaders_that_depose_each_other_all_the_time_are_repetitions() -> None:
+    assert len(texts(swarmsim.run("partial-ha-1"))) <= MAX_LINES

@@ -252,7 +252,7 @@ def check_writes(row: NoteGroup[Any], history: History) -> None:
 
 
 def check_voters(row: NoteGroup[ev.BecameCandidate], text: str, history: History) -> None:
-    elections = {(fact.node, fact.term) for fact in row.facts}
+    elections = {(note.fact.node, note.fact.term) for note in row.all_notes if type(note.fact) is ev.BecameCandidate}
     refusals = [r.event for r in history.trace.of(ev.VoteRefused) if (r.event.candidate, r.event.term) in elections]
     for voters, reason in re.findall(r"(\w+(?:, \w+)*(?: and \w+)?) refuses?, as (\S+ \w+)", text):
         why = "voted" if "voted" in reason else "its log"

@@ -44,9 +44,9 @@ def shown_rows(
 
     kept = {i for i, row in enumerate(rows) if _entry(row) in written}
     room = max(room, 2 * size(kept))  # the swarm's answers get as much room as the entries
-    leaders = {i for i, row in enumerate(rows) if any(part.kind is ev.BecameLeader for part in (row, *row.between))}
+    leaders = [i for i, row in enumerate(rows) for note in row.all_notes if type(note.fact) is ev.BecameLeader]
     if len(leaders) <= max(MAX_KEPT_LEADERS, len(kept)):
-        kept |= leaders
+        kept.update(leaders)
     kept |= {i for i, row in enumerate(rows) if row.kind is Broken}
     shown = _without_repetitions(rows, focus) if len(rows) > MAX_ROWS_WITH_REPETITIONS else list(range(len(rows)))
     # The rows from the focus on tell the story. A few before it, and the first and the last, give the setting.
