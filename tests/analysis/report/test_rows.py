@@ -187,3 +187,8 @@ def test_rows_wrap_in_a_terminal_of_80_columns(monkeypatch: pytest.MonkeyPatch) 
     monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
 
     assert max(len(line.text) for line in timeline_lines(run(CRASH), [], 100)) <= 80
+
+
+@pytest.mark.parametrize("seed", [63, 170, 361])
+def test_no_row_of_new_roles_follows_its_own_effect(seed: int) -> None:
+    check_rows(swarmsim.run(swarmsim.Scenario.from_data(generate_scenario(seed, raft_only=True), "generated"), seed))

@@ -96,12 +96,25 @@ def role_rows(rows: Sequence[NoteGroup[Any]], history: History) -> Iterator[Note
     cell, nodes = partial(format_cell, history), history.nodes.by_name
     changes = (r for r in events if r.event.node in nodes and cell(r.event.node, r.at) != cell(r.event.node, r.at - 1))
     by_row = group_by(changes, lambda recorded: bisect_right(rows, recorded.at, key=lambda row: row.at))
+    too_late = _causes_within_rows(rows, history)  # their rows would follow their effects
     for position, (before, after) in enumerate(pairwise(rows), 1):
         won = after.first.term if after.kind is ev.BecameLeader else None  # that row has the election's changes
-        for last in [r for r in by_row.get(position, ()) if r.event.term != won][-1:]:
+        for last in [r for r in by_row.get(position, ()) if r.event.term != won and r.seq not in too_late][-1:]:
             new = (node for name, node in nodes.items() if cell(name, last.at) not in (cell(name, before.at), OFF, GAP))
             if roles := group_pairs(((node.role.at(last.at), node.term.at(last.at)), node.name) for node in new):
                 yield NoteGroup([_note(last, NewRoles(roles), "")])
+
+
+def _causes_within_rows(rows: Sequence[NoteGroup[Any]], history: History) -> set[int]:
+    """Return the events without a row that come after the first note of a row, and lead to one of its later notes."""
+    causes: set[int] = set()
+    for row in rows:
+        for note in row.all_notes:
+            seq = note.seq
+            while seq > row.seq and seq not in causes:
+                causes.add(seq)
+                seq = history.trace[seq].cause
+    return causes - {note.seq for row in rows for note in row.all_notes}
 
 
 def leader_backoff(recorded: Recorded, history: History) -> LeaderBackoff | None:
