@@ -217,6 +217,7 @@ class Result:
     def as_if_tested(self, still: Container[str] = ()) -> Result:
         """Return a copy in which only the verdicts named in `still` are untested, as when other runs test the rest."""
         untested = [verdict for verdict in self.untested if verdict.name in still] if still else []
+        _ = self._verdicts_if_tested  # judge the run before it is copied, and so only once
         other = copy(self)
         vars(other).pop("verdicts", None)
         vars(other).pop("unused", None)

@@ -1,4 +1,4 @@
-"""Stops runs from becoming slower unnoticed, by counting the Python function calls of four reference runs.
+"""Stops runs from becoming slower unnoticed, by counting the Python function calls of five reference runs.
 
 The counts do not depend on the machine. If a change must raise one, say why in its commit message. A lower count
 passes. `pytest --rewrite` records it, so that the gain is kept, but never records a higher one.
@@ -16,8 +16,10 @@ from pathlib import Path
 import pytest
 
 import swarmsim
+from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.tools.explore.search import explore_seed
 from swarmsim.tools.explore.smallest import shrink_failure
+from swarmsim.tools.suite.runs import run_one
 
 NEUTRAL = Path(__file__).parents[1] / "tools" / "explore" / "neutral.yaml"
 TOLERANCE = 0.03
@@ -31,6 +33,10 @@ def worker_crash() -> None:
 def stack_loses_its_leader() -> None:
     result = swarmsim.run(swarmsim.load("shop").then([{"at": "steady + 5s", "crash": "leader", "for": "30s"}]))
     assert result.verdicts and result.history.downtime
+
+
+def seed_of_test() -> None:
+    assert run_one(RunSpec("worker-crash"), 1, with_digest=False).state == "PASS"
 
 
 def generated_runs() -> None:
@@ -48,6 +54,7 @@ def shrunk_failure() -> None:
 CALLS = {
     worker_crash: 68_632,
     stack_loses_its_leader: 137_050,
+    seed_of_test: 70_781,
     generated_runs: 550_540,
     shrunk_failure: 544_979,
 }

@@ -160,7 +160,7 @@ class _SweepWorker:
         except SwarmsimError as error:
             raise SwarmsimError(f"{error}\nagain: {job.again(seed)}") from None
         untested = {v.name: v.explanation.headline for v in result.untested if v.explanation} if self.measures else {}
-        result = result.as_if_tested()
+        result = result.as_if_tested() if self.measures else result
         return SweepRun(
             RunSpec(scenario.file, keys={}),  # a class that is sent back would overwrite the caller's own
             seed,
