@@ -17,7 +17,8 @@ SIZES = (3, 30)
 NODES = "--managers 3 --workers 3"
 PLAN = f"--from stack.yml --stack stack {NODES} -j1"
 SURVIVE = f"{NODES} --failure gone:w1 --seed 1 -j1"
-DEPLOY = "-j1 --crash-points --max-points 1 -- docker service update --quiet --image s0:2 stack_s0"
+POINT = "stack.yml -j1 --crash-points --max-points 1"
+UPDATE = "docker service update --quiet --image s0:2 stack_s0"
 PYTHON = "import sys, swarmsim; sys.exit(not swarmsim.run(sys.argv[1]).passed)"
 
 
@@ -38,7 +39,7 @@ CASES = (
     Case("run", "services", "good.yaml", "bad.yaml"),
     Case("swarmsim.run", "services", "good.yaml", "bad.yaml"),
     Case("test", "services", "good.yaml --seeds 1..2 -j1", "bad.yaml --seeds 1..2 -j1"),
-    Case("test", "services", f"stack.yml {DEPLOY}", f"stack.yml --missing s0:2 {DEPLOY}", variant=" --crash-points"),
+    Case("test", "services", f"{POINT} -- {UPDATE}", f"{POINT} --missing s0:2 -- sh bad.sh", variant=" --crash-points"),
     Case("validate", "services", "stack.yml", "bad-keys.yml", failing_code=2),
     Case("import", "services", "good-dump.json"),
     Case("times", "services", "good-dump.json"),

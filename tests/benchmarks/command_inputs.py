@@ -13,6 +13,19 @@ from tests.advice.why.dumps import CRASHES, Json, Services, save_dump, write_sta
 from tests.benchmarks.measuring import ROOT, process_seconds
 
 CLUSTER = {"managers": 3, "workers": 3}
+#: Waits for its rollout. If it is killed and run again, its second update overwrites the spec that it rolls back to.
+DEPLOY_SCRIPT = """\
+docker service update --detach --image s0:2 stack_s0 || exit
+for poll in $(seq 12); do
+    sleep 5
+    case $(docker service inspect --format '{{if .UpdateStatus}}{{.UpdateStatus.State}}{{end}}' stack_s0) in
+        completed) exit 0 ;;
+        paused) break ;;
+    esac
+done
+docker service rollback --detach stack_s0
+exit 1
+"""
 
 
 def service(number: int) -> Json:
@@ -77,6 +90,7 @@ def write_inputs(folder: Path, size: int) -> None:
     with chdir(folder):
         for name, document in documents.items():
             Path(name).write_text(json.dumps(document, indent=1), encoding="utf-8")
+        Path("bad.sh").write_text(DEPLOY_SCRIPT, encoding="utf-8")
         write_stack("stack.yml", services)
         write_stack("good-update.yml", updated)
         write_stack("bad-update.yml", crashing)
