@@ -51,6 +51,8 @@ fail a strict run. If there is no point, or no write of your logic was tried, th
 ## Time
 
 An interrupted run lasts twice as long as yours (at most a day longer), plus six minutes, or one minute for a program.
+Each start of a script still gets its whole `command.time_limit`, and each poll takes real time. If a script without a
+deadline makes the test slow, lower that limit, as in `--set command.time_limit=2m`.
 
 After an interruption of the leader, the timeline stands still until the swarm has a leader and its nodes again, so
 commands wait and faults last longer. For a program, the timeline goes on. If that run fails, it is repeated with a

@@ -54,6 +54,19 @@ def test_a_script_is_interrupted_in_each_way_and_run_again(cli: Any, script: str
     assert (failing_ways(report), report["state"]) == (ways, "FAIL" if ways else "PASS")
 
 
+@pytest.mark.parametrize(
+    "if_locked",
+    ["for _ in $(seq 15); do sleep 60; done", '[ "$(date +%s)" -gt "$(cat lock)" ] || exit 1'],
+    ids=["waits 15 minutes", "fails twice in the same way"],
+)
+def test_a_script_that_outlasts_its_stale_lock_is_not_cut_short(cli: Any, if_locked: str) -> None:
+    script = f"set -e; if [ -e lock ]; then {if_locked}; fi; echo $(($(date +%s) + 12)) >lock; mark; start; rm lock"
+
+    report = try_program(cli, script, "--max-points 1")
+
+    assert (report["state"], report["groups"]) == ("PASS", [])
+
+
 @pytest.mark.parametrize("checks", ["standard", "invariants"])
 def test_times_and_repeated_restarts_are_no_differences(cli: Any, checks: str) -> None:
     script = 'docker service update -d --force --env-add "AT=$(date +%s)" --label-add "at=$(date)" side'
