@@ -19,7 +19,6 @@ RUNS = """\
 - **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.
 - **Explanations** can describe a long wait by one of its moments.
   They can name the fault that began an outage, and leave out a later one that made it last.
-  If `recover` brings back only some nodes of a fault, a cause still gives the length of the whole fault.
 - **Runbooks.** `shrink` does not remove a runbook's nodes.
 - **Failure rates.** A failure just before `duration` can make a deadline UNKNOWN. `diff` ignores uptime.
   A repair that is open at `duration` ends there, so its later effects, such as an expired certificate, are not judged.
