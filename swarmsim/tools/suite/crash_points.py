@@ -97,6 +97,8 @@ def try_points(
         return
     logic = _names_of_logic(reference)
     commits = _without_later_rounds(commits, undisturbed, ended_at)
+    if reference.program and not scenario.has_controller:  # a script writes later only if it is run again
+        commits = [commit for commit in commits if commit.at <= ended_at]
     report.total, report.untried = len(points), list(_untried_writes(logic, commits, ended_at))
     chosen = [points[at] for at in choose_points({at: point.rank for at, point in points.items()}, max_points)]
     cases = [(point, how, point.at) for point in chosen for how in target.interruptions(point)]

@@ -67,6 +67,14 @@ def test_a_script_that_outlasts_its_stale_lock_is_not_cut_short(cli: Any, if_loc
     assert (report["state"], report["groups"]) == ("PASS", [])
 
 
+def test_the_reruns_of_a_script_that_fails_leave_no_write_untried(cli: Any) -> None:
+    script = "docker service update -d --image web:2 web; sleep 100; docker service rollback -d web; exit 1"
+
+    report = try_program(cli, script, "--max-points 2 --missing web:2")
+
+    assert (report["total"], report["notes"]) == (2, [])
+
+
 @pytest.mark.parametrize("checks", ["standard", "invariants"])
 def test_times_and_repeated_restarts_are_no_differences(cli: Any, checks: str) -> None:
     script = 'docker service update -d --force --env-add "AT=$(date +%s)" --label-add "at=$(date)" side'
