@@ -107,6 +107,14 @@ its restart condition is `none`, or it waits at least a minute for its next run.
 An update may have pinned a service to another node, or given it another volume, on purpose. After such an update,
 `why` mentions the old data only when you name the service.
 
+`why` cannot see files, so it judges them by the tasks and the mounts:
+
+- A container that crashed within 5 s is taken to have written no data. If it is the oldest one that Docker has kept,
+  and its spec works elsewhere, its node may still have data from before.
+- A writable host path is data, unless its name suggests configuration files, code, logs or a cache. A folder such as
+  `/config` counts as data, because many programs keep a database there.
+- A database that is configured as a cluster is assumed to replicate its data.
+
 A simulation can [start from a swarm that is broken](../why.md#start-a-simulation-there). A version that has been
 crashing then keeps crashing until its container's settings change.
 

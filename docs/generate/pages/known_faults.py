@@ -7,11 +7,7 @@ from collections.abc import Iterator
 ADVICE = """\
 - **`plan`** gives the duration of a deploy, and judges `--max-downtime` and lost requests, as if a database with the
   finding `no-start` had started. That finding is an error anyway.
-- **`why`** assumes that a container which failed within two minutes wrote no data. If its successor runs on another
-  node, the move is not reported. "It also affects" can name services that would have changed anyway. A MongoDB replica
-  set with only two members is taken for separate databases. A version that another service has run on the same volume
-  is not named. If a program crashes after an update of only its placement, `why` assumes that a rollback does not help.
-  A writable bind mount of configuration files is taken for data.
+- **`why`** does not name a version that another service has run on the same volume.
 - **`survive`** leaves a lasting outage after `clean-exit` or `unhealthy` out of its table of services if the cell has
   another outage to show. Only the finding reports it then."""
 

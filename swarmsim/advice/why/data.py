@@ -9,12 +9,11 @@ from dataclasses import replace
 
 from swarmsim.advice.findings.finding import Cost, Fix
 from swarmsim.advice.harm import missing_data, unreadable_files
-from swarmsim.api.mounts import local_data
 from swarmsim.api.present import CURRENT, Activity
 from swarmsim.api.specs import ContainerSpec, Replicated
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import RealTask
-from swarmsim.scenario.workload.storage import data_mounts, label_of, share_files
+from swarmsim.scenario.workload.storage import data_mounts, data_on_node, label_of, share_files
 from swarmsim.scenario.workload.versions import minds_version, version_risk
 from swarmsim.text import join_and
 from .diagnosis import Certainty, LiveFinding
@@ -32,7 +31,7 @@ def with_data(swarm: ExaminedSwarm, service: PresentService, problems: Sequence[
 def _with_place(swarm: ExaminedSwarm, service: PresentService, problem: LiveFinding) -> LiveFinding:
     """Say where the replicas that do not run have their data, and bring that node back before any other step."""
     stopped = [task for state, task in service.holders if state.activity is not Activity.RUNNING]
-    if not stopped or not local_data(service.spec.task.container):
+    if not stopped or not data_on_node(service.spec.task.container):
         return problem
     nodes = sorted({node for task in stopped for node in service.stored.copies_of(service.slot_of(task))})
     lacks_folder = problem.code == "mount" and service.may_move
@@ -136,10 +135,11 @@ def data_remarks(service: PresentService) -> Iterator[str]:
 
 def _last_move(service: PresentService) -> tuple[str, str] | None:
     """Return the former and the present node of a single replica that has moved away from its local volumes."""
-    if service.spec.mode != Replicated(1) or not local_data(service.spec.task.container):
+    if service.spec.mode != Replicated(1) or not data_on_node(service.spec.task.container):
         return None
     slot = next((slot for slot in service.slots.values() if slot[-1].record.is_running), [])
-    nodes = service.stored.copies_of(slot)
+    is_settled = bool(service.stored.lasting(slot[-1:]))  # a crash loop visits many nodes
+    nodes = service.stored.possible_copies(slot) if is_settled else service.stored.copies_of(slot)
     return (nodes[-2], nodes[-1]) if len(nodes) > 1 else None
 
 

@@ -16,10 +16,10 @@ from swarmsim.api.health import health_check
 from swarmsim.api.present import Activity, FailureKind
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.values import format_size
-from swarmsim.machine import SECOND
 from swarmsim.scenario.docker_import.error_text import MASK, safe_error
 from swarmsim.scenario.docker_import.present import PresentService
-from swarmsim.scenario.docker_import.task_endings import RealTask
+from swarmsim.scenario.docker_import.task_endings import AT_ONCE, RealTask
+from swarmsim.scenario.workload.storage import data_on_node
 from swarmsim.text import count_of, format_range, join_and, posix_quote
 from .addresses import FREE_ADDRESSES
 from .diagnosis import Certainty, LiveFinding, docker, force
@@ -27,8 +27,6 @@ from .restarts import sorts_mounts
 
 _KILLED = 137
 _NOT_FOUND = 127
-#: A task that exits within this time of its creation has not served, so a restart would only repeat the exit.
-_AT_ONCE = 5 * SECOND
 #: Engine 28 writes the container's address and port after those of the host.
 _PORT_IN_USE = re.compile(
     r":(\d+)(?::(?:[\d.]+|\[?[\da-f:]*:[\da-f]*\]?):\d+)?(?:/\w+)?:? "
@@ -173,7 +171,7 @@ def _mount(service: PresentService, crashes: Sequence[RealTask], nodes: str) -> 
         command, where = f"Test-Path -LiteralPath '{quoted}'", f"in PowerShell {where}"
     text = f"Run it {where}. A disk may not be mounted. If another node has the folder, pin the service there."
     steps = [Fix.run(command, text)] if command.isprintable() else []
-    has_data = any(mount.source == named[0] and mount.local_data for mount in service.spec.task.container.mounts)
+    has_data = named[0] in data_on_node(service.spec.task.container)
     if not (has_data and service.stored.node_of(service.slot_of(last))):
         costs = (missing_data(service.name, "with a new folder"),) if has_data else ()
         steps.append(Fix("Only if it has no data yet, create the folder with the files that it needs.", costs=costs))
@@ -213,7 +211,7 @@ _BY_KIND = {
 
 def _finished(service: PresentService, task: RealTask, cause: str, outlook: str) -> LiveFinding:
     problem = LiveFinding("finished", Certainty.CERTAIN, cause, outlook, steps=(logs(service),))
-    if task.lifetime is not None and task.lifetime <= _AT_ONCE:
+    if task.lifetime is not None and task.lifetime <= AT_ONCE:
         detail = "It ended at once. If it is a server, it probably puts itself into the background."
         caution = "A server must stay in the foreground. The restart condition `any` would only cause a restart loop."
         return replace(problem, details=(detail,), caution=caution)

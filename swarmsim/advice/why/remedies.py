@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from swarmsim.advice.findings.finding import Basis, Cost, Fix
 from swarmsim.advice.harm import DOWNTIME, NO_START, is_lasting, judged, rerun_of, restart_of
+from swarmsim.api.mounts import local_data
 from swarmsim.api.present import Activity
 from swarmsim.api.specs import NO_RESOURCES, PublishMode, ServiceSpec
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED
@@ -21,6 +22,7 @@ from swarmsim.scenario.compose.measured import MEASURED
 from swarmsim.scenario.docker_import.error_text import safe_simulated_error
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.loader import Scenario
+from swarmsim.scenario.workload.storage import data_on_node
 from swarmsim.text import count_of, format_range, join_and
 from .data import rollback_costs
 from .diagnosis import LiveFinding
@@ -149,7 +151,7 @@ class Remedies:
         if error := next((action.error for action in history.entries.actions if action.error), ""):
             return f"Docker refuses it: {safe_simulated_error(error)}"
         for data in history.data.left_behind:
-            if data.recorded.at >= start and not self._moves_anyway(data, history):
+            if data.recorded.at >= start and self._loses_data(data, history):
                 advice = f"pin it to {data.old_node} in the stack file"
                 return f"{data.name} starts on {data.node} without its data; {advice}"
         for other in history.services.by_name.values():
@@ -168,12 +170,13 @@ class Remedies:
             return f"{name} is left at {available.now}/{own.desired.now}" + (", in its update" if is_mid_update else "")
         return ""
 
-    def _moves_anyway(self, data: LeftBehind, history: History) -> bool:
-        """Return whether another service's replica leaves its data behind without the step too, as in a crash loop."""
-        task = history.tasks.by_id[data.recorded.event.task]
-        if task.last.service == self._service.name:
+    def _loses_data(self, data: LeftBehind, history: History) -> bool:
+        """Return whether a move counts. One of configuration does not, nor one that another service makes anyway."""
+        service = self._swarm.present.services[history.tasks.by_id[data.recorded.event.task].last.service]
+        container = service.spec.task.container
+        if set(data.sources) <= set(local_data(container)) - data_on_node(container):
             return False
-        return any(each.name == data.name for each in self._without_step.data.left_behind)
+        return service is self._service or all(each.name != data.name for each in self._without_step.data.left_behind)
 
     def _effect(self, step: Fix, histories: Sequence[History]) -> str:
         name, first = self._service.name, histories[0]
@@ -186,9 +189,10 @@ class Remedies:
             down = max(_time_down(history, name) for history in histories)
             text += f", and down for up to {format_range([down])} meanwhile" if down else ", without downtime"
         assert step.entry is not None
-        others = sorted({other for history in histories for other in _started(history) if other != name})
+        others = {other for each in histories for other in _changing(each, each.entries.began[_ENTRY])} - {name}
         if others and name not in step.entry.values():  # the step is one for a node
-            text += f"; it also affects {join_and(others)}"
+            others -= _changing(self._without_step, first.entries.began[_ENTRY])
+            text += f"; it also affects {join_and(sorted(others))}" if others else ""
         is_measured = "starts" in self._scenario.data["services"][name].get("x-sim", {}).get(MEASURED, {})
         return f"{text}." + (" The start time is assumed." if max(took) and not is_measured else "")
 
@@ -213,11 +217,10 @@ def _time_to_settle(history: History, name: str) -> Micros:
     return max(0, last - history.entries.began[_ENTRY])
 
 
-def _started(history: History) -> list[str]:
-    """Return the services that gain or lose a replica after the step."""
-    start: Micros = history.entries.began[_ENTRY]
+def _changing(history: History, start: Micros) -> set[str]:
+    """Return the services that gain or lose a replica after `start`."""
     names = (name for name, service in history.services.by_name.items() if not service.is_job)
-    return [name for name in names if _available(history, name).times[-1] > start]
+    return {name for name in names if _available(history, name).times[-1] > start}
 
 
 def _needs(spec: ServiceSpec) -> set[int | str]:

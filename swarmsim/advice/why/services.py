@@ -8,7 +8,6 @@ from dataclasses import dataclass, replace
 from swarmsim.advice.findings.finding import Fix
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.health import HealthProbes, health_check
-from swarmsim.api.mounts import local_data
 from swarmsim.api.present import CURRENT, PREVIOUS, Activity, TaskNow
 from swarmsim.api.specs import FailureAction, Replicated, ServiceSpec, UpdateConfig, UpdateOrder
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, UpdateState
@@ -17,6 +16,7 @@ from swarmsim.machine import SECOND
 from swarmsim.scenario.docker_import.earlier_specs import with_shared_failures
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.task_endings import SHORT_RUN, RealTask, slow_failures
+from swarmsim.scenario.workload.storage import data_on_node
 from swarmsim.text import count_of, format_range, join_and
 from .addresses import unallocated
 from .data import data_remarks, with_data
@@ -236,12 +236,20 @@ def _in_update(service: PresentService, problem: LiveFinding) -> LiveFinding:
     elif CURRENT in now.failures and now.running and not has_old_tasks:
         cautions.append("Any update that restarts its tasks may also take down those that still work.")
     failures = with_shared_failures(now, service.spec).failures
-    if PREVIOUS in failures or (service.previous and service.gives_same_tasks(service.previous)):
+    old, new = (service.previous or service.spec).task, service.spec.task
+    is_same = service.previous is not None and service.gives_same_tasks(service.previous)
+    # The same container can fail on one node, and work on another.
+    may_move = PREVIOUS not in now.failures and (old.placement, old.resources) != (new.placement, new.resources)
+    if is_same or (PREVIOUS in failures and not may_move):
         cautions.append("A rollback does not help, because the previous spec is no better. Deploy one that has worked.")
     elif service.previous is not None and service.update in _ROLLING_BACK:
         cautions.append(_no_second_rollback(service.previous))
     elif service.previous is not None and not _is_rollback_safe(service):
         cautions.append("Do not roll back: the previous spec is not known to work. Deploy a file that has worked.")
+    elif PREVIOUS in failures:
+        step = _rollback(service)
+        text = f"{step.text} The previous spec helps only if the node causes the failure."
+        steps = (*steps, step._replace(text=text, is_conditional=True))
     elif service.previous is not None and CURRENT in failures:
         steps = (_rollback(service), *steps)
     elif service.previous is not None:
@@ -261,7 +269,8 @@ def _is_rollback_safe(service: PresentService) -> bool:
 
 def _rollback(service: PresentService) -> Fix:
     assert service.previous is not None
-    if (service.has_unlocated_data or service.has_data_copies) and service.may_move_with(service.previous):
+    has_data = data_on_node(service.spec.task.container)
+    if has_data and (service.has_unlocated_data or service.has_data_copies) and service.may_move_with(service.previous):
         text = "Run it on each node, to find the data. Then deploy the version that worked with a constraint for that "
         text += "node. A rollback could start it on a node without its data."
         return Fix.run(docker("system df --verbose"), text)
@@ -269,7 +278,7 @@ def _rollback(service: PresentService) -> Fix:
     if PREVIOUS not in service.now.running_specs:
         text += " No task runs that spec now, so this helps only if it has worked before."
     has_run = any(task.spec == CURRENT and task.had_container for task in service.tasks)
-    if has_run and local_data(service.spec.task.container):
+    if has_run and has_data:
         text += " It does not undo what the new version has written to its volumes."
     return Fix.run(docker("service rollback", service.name), text, {"rollback": service.name})
 

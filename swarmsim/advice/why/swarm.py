@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 
 from swarmsim.advice.findings.finding import Fix
-from swarmsim.api.mounts import local_data
 from swarmsim.api.objects import Endpoint, Node, Task, TaskStatus
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import Availability, NodeState, TaskState
@@ -20,7 +19,7 @@ from swarmsim.scenario.docker_import.task_endings import RealTask
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.images import program_folder
 from swarmsim.scenario.workload.roles import ServiceRole, roles
-from swarmsim.scenario.workload.storage import data_mounts, files_at, mount_at
+from swarmsim.scenario.workload.storage import data_mounts, data_on_node, files_at, mount_at
 from swarmsim.swarm.store import MemoryStore
 from swarmsim.text import join_and
 from .diagnosis import Certainty, LiveFinding, docker
@@ -113,7 +112,7 @@ class ExaminedSwarm:
 
     def _with_data_on(self, node: Node) -> list[str]:
         name = self.present.names.get(node.id)
-        services = (each for each in self.present.services.values() if local_data(each.spec.task.container))
+        services = (each for each in self.present.services.values() if data_on_node(each.spec.task.container))
         return [each.name for each in services if any(task.data_on == name for task in each.now.tasks)]
 
 

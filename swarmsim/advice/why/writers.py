@@ -51,11 +51,13 @@ def writer_problems(swarm: ExaminedSwarm, service: PresentService) -> Iterator[L
         text = "Back up the data. Then run one container on each volume, and update it with the order stop-first."
         step = Fix(text, costs=(*costs, stopping_first(service.name)))
         yield LiveFinding("two-writers", Certainty.LIKELY, cause, outlook, steps=(step,))
-    if min(copies, service.now.running) > 1 and swarm.role_of(service).is_single_database:
-        cause = f"It is a separate database on each of {join_and(sorted(set(nodes)), 6)}, with its own volume."
-        outlook = "Connections to its name are spread over the copies, which diverge. Swarm replicates no data."
+    running_copies = min(copies, service.now.running)
+    if running_copies > 1 and (role := swarm.role_of(service)).is_single_database and not role.is_clustered:
+        verb, certainty = ("may be", Certainty.UNKNOWN) if role.may_replicate else ("is", Certainty.LIKELY)
+        cause = f"It {verb} a separate database on each of {join_and(sorted(set(nodes)), 6)}, with its own volume."
+        outlook = "Connections to its name are spread over the copies, which diverge unless the program replicates."
         text = "Unless you intend this, back up and merge the copies. Then run one replica, pinned to its node."
-        yield LiveFinding("split-data", Certainty.LIKELY, cause, outlook, steps=(Fix(text, costs=costs),))
+        yield LiveFinding("split-data", certainty, cause, outlook, steps=(Fix(text, costs=costs),))
 
 
 def writer_costs(swarm: ExaminedSwarm, service: PresentService, entry: Mapping[str, Any]) -> Iterator[Cost]:
@@ -68,7 +70,7 @@ def writer_costs(swarm: ExaminedSwarm, service: PresentService, entry: Mapping[s
         return
     role, files = swarm.role_of(service), data_files(spec)
     if replicas > 1 and role.is_single_database:
-        text = f"{name} runs {replicas} replicas, which get diverging copies of its data or corrupt one that they share"
+        text = f"{name} runs {replicas} replicas, which get separate copies of its data or corrupt one that they share"
         yield Cost("split-data", (name,), text, Basis.CATALOGUE)
     for other in swarm.present.services.values():
         nodes = _nodes_using(swarm, other, files)

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from swarmsim.api.mounts import local_data
 from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.api.values import Micros
-from .task_endings import RealTask
+from .task_endings import AT_ONCE, RealTask
 
 #: The first task of a slot is created within this time after its service, unless the service is scaled up later.
 _FIRST_TASK: Micros = 60_000_000
@@ -44,6 +44,19 @@ class StoredData:
             return []
         nodes = [self.rejoined.get(task.record.node, task.node) for task in self.lasting(slot)]
         return [node for node in dict.fromkeys(reversed([*nodes, self.node_of(slot)])) if node][::-1]
+
+    def possible_copies(self, slot: list[RealTask]) -> list[str]:
+        """Return `copies_of`, after the other nodes on which a container may have written before it crashed.
+
+        One that crashed at once has written nothing. But if it is the oldest that Docker has kept, and its spec works
+        elsewhere, the crash loop may have pushed the slot's writer on that node out of the history.
+        """
+        copies, tasks = self.copies_of(slot), [task for task in slot if task.had_container]
+        writers = [task for task in tasks if (task.lifetime or 0) > AT_ONCE]
+        if not self._is_whole(slot):
+            writers += [task for task in tasks[:1] if task.spec not in self.failing_specs]
+        nodes = (self.rejoined.get(task.record.node, task.node) for task in writers)
+        return [*(node for node in nodes if node and node not in copies), *copies]
 
     def _is_crashing(self, task: RealTask) -> bool:
         if task.has_crashed:

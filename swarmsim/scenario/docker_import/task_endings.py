@@ -24,6 +24,8 @@ from .task_records import TaskRecord
 
 #: A task that ends within this time, plus the time that its health check needs to give up, has crashed.
 SHORT_RUN: Micros = 120 * SECOND
+#: A task that exits within this time of its creation has not served.
+AT_ONCE: Micros = 5 * SECOND
 #: A running task may be part of a crash loop if at least this many failures came right before it.
 LOOP_LENGTH = 3
 #: Tasks that fail one after another are worth a remark if none of them has run for longer than this.

@@ -189,6 +189,7 @@ class ServiceRole(NamedTuple):
     embeds_database: bool = False
     locks_data: bool = False
     may_replicate: bool = False  # for a store: its settings or name suggest that it copies data from other servers
+    is_clustered: bool = False  # it is configured as a cluster, even if it has too few members for a `group`
     runs_alone: bool = False  # for a singleton: it has no standby on purpose
     only_overlaps: bool = False  # for a stateless service: two containers are known to be safe only during an update
     keeps_data: bool = False  # a new version may convert data, so that the old version can no longer read it
@@ -254,6 +255,7 @@ class _Evidence(ServiceFacts):
             embeds_database=self.embeds_database,
             locks_data=bool(self.store and _LOCKS_ITS_DATA.search(self.image)),
             may_replicate=bool(self.store and (self.has_peers or _STANDBY.search(f"{self.short_name} {self.command}"))),
+            is_clustered=self.is_clustered and self.has_peers,
             seems_to_end=self.seems_to_end and not members,
             keeps_running=self.keeps_running,
             is_server=self.declared not in (None, WorkloadRole.JOB) or self._runs_known_server or self._serves,

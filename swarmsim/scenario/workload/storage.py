@@ -12,6 +12,7 @@ from collections.abc import Iterable
 from enum import IntEnum
 from typing import Any
 
+from swarmsim.api.mounts import local_data
 from swarmsim.api.specs import ContainerSpec, Mount, is_within
 from swarmsim.world.sim.registry import repository
 
@@ -84,6 +85,12 @@ def data_mounts(container: ContainerSpec) -> list[Mount]:
     image = image_name(container)
     writable = (m for m in container.mounts if not m.read_only and not m.is_in_memory)
     return [m for m in writable if (m.local_data or m.type in ("volume", "cluster")) and holds_data(m, image)]
+
+
+def data_on_node(container: ContainerSpec) -> set[str]:
+    """Return `local_data` without the host paths that seem to hold configuration, code or disposable files."""
+    others = {m.source for m in container.mounts if m.type == "bind"} - {m.source for m in data_mounts(container)}
+    return set(local_data(container)) - others
 
 
 def worth_by_name(mount: Mount, image: str) -> Worth:
