@@ -19,12 +19,16 @@ _CLUSTER_SETTINGS = ("nodes", "network", "swarm", "defaults")
 _CHUNK_SIZES = [2**power for power in range(12, -1, -1)]
 
 
+def _chunks(count: int, size: int) -> Iterator[slice]:
+    """Yield `size` of `count` items at a time. Start at the end, because later items depend on earlier ones."""
+    if size == 1 or 2 * size <= count:
+        for end in range(count, 0, -size):
+            yield slice(max(end - size, 0), end)
+
+
 def _without_chunks(key: str, size: int, data: YamlDict) -> Iterator[YamlDict]:
-    """Remove `size` items of a list at a time. Start at the end, because later entries depend on earlier ones."""
     items = data.get(key) or []
-    if size == 1 or 2 * size <= len(items):
-        for end in range(len(items), 0, -size):
-            yield {**data, key: [*items[: max(end - size, 0)], *items[end:]]}
+    return ({**data, key: [*items[: chunk.start], *items[chunk.stop :]]} for chunk in _chunks(len(items), size))
 
 
 def _with_fewer_steps(data: YamlDict) -> Iterator[YamlDict]:
@@ -45,8 +49,9 @@ def without_services(data: YamlDict, names: Collection[str]) -> YamlDict:
     return {**data, **lists, "services": _without_keys(data["services"], names)}
 
 
-def _without_each_service(data: YamlDict) -> Iterator[YamlDict]:
-    return (without_services(data, [name]) for name in data.get("services") or {})
+def _with_fewer_services(size: int, data: YamlDict) -> Iterator[YamlDict]:
+    names = list(data.get("services") or {})
+    return (without_services(data, names[chunk]) for chunk in _chunks(len(names), size))
 
 
 def _without_keys(items: Mapping[str, Any], keys: Collection[str]) -> dict[str, Any]:
@@ -159,7 +164,7 @@ FEWER_ENTRIES: tuple[Reduction, ...] = (
 FEWER_NODES: tuple[Reduction, ...] = partial(_with_fewer_nodes, "managers", 1), partial(_with_fewer_nodes, "workers", 0)
 #: Those that make later runs much cheaper come first.
 ALL_REDUCTIONS: tuple[Reduction, ...] = (
-    _without_each_service,
+    *(partial(_with_fewer_services, size) for size in _CHUNK_SIZES),
     *FEWER_ENTRIES,
     *(partial(_without_chunks, "expect", size) for size in _CHUNK_SIZES),
     with_single_node,

@@ -15,7 +15,7 @@ from swarmsim.errors import ScenarioError
 from swarmsim.scenario.files.writer import as_file
 from swarmsim.scenario.loader import load
 from swarmsim.tools.explore.reductions import ALL_REDUCTIONS, FEWER_NODES, without_unused_objects
-from swarmsim.tools.explore.shrink import describe_reduction, failure_signature, shrink
+from swarmsim.tools.explore.shrink import describe_reduction, failure_signature, minimize, shrink
 
 #: `web` is restored too late because of the restart delay. Most of the scenario is irrelevant to that.
 SCENARIO: dict[str, Any] = {
@@ -73,6 +73,21 @@ def test_shrunk_scenario_fails_the_same_way_and_is_minimal() -> None:
     for data in (smaller for reduction in ALL_REDUCTIONS for smaller in reduction(shrunk.data)):
         with suppress(ScenarioError):  # something refers to what was left out
             assert failure_signature(swarmsim.run(swarmsim.Scenario(**data), 3)) != signature
+
+
+@pytest.mark.parametrize("needed", [{0}, {199}, {77}, {3, 150}])
+def test_the_services_that_are_run_grow_linearly_with_their_number(needed: set[int]) -> None:
+    names, sizes = {f"s{number}" for number in needed}, []
+    data = {"cluster": {"managers": 1}, "services": {f"s{number}": {"image": "web:1"} for number in range(200)}}
+
+    def fails(smaller: dict[str, Any]) -> bool:
+        sizes.append(len(smaller["services"]))
+        return names <= smaller["services"].keys()
+
+    small, _ = minimize(data, fails)
+
+    assert small["services"].keys() == names
+    assert sum(sizes) < 10 * 200  # removing one at a time takes 100 times the number
 
 
 def test_an_object_is_unused_if_no_service_or_entry_names_it() -> None:
