@@ -12,7 +12,7 @@ long run failed early, each repetition is first tried with a short `duration`, a
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import replace
 from itertools import chain, combinations
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
@@ -117,6 +117,10 @@ class Trial(NamedTuple):
         return self.entries.began.keys() - {action.label for action in self.entries.actions if action.error}
 
 
+#: Repetitions and the events that each took, by the seed, the change to the scenario, and the `duration`.
+KnownTrials = dict[tuple[int, Hashable, Micros | None], tuple[Trial, int]]
+
+
 class CauseSearch:
     """The repetitions of one run, which all its failures share. `progress` is called with their number."""
 
@@ -127,12 +131,21 @@ class CauseSearch:
         self.events_left = max_events
         self.runs = 0
         self._progress = progress
-        self._whole = {result.seed: Trial.of(result)}
-        #: By the seed, the positions of the removed entries, and the labels of those that no longer wait for `when`.
-        self._reduced: dict[tuple[int, frozenset[int], tuple[str, ...]], Trial] = {}
-        self._edited: dict[int, Trial] = {}  # the edited file's run for each of those, by its identity
-        self._failures = [verdict.name for verdict in self._whole[result.seed].verdicts if verdict.state is FAIL]
-        self._short_duration = 2 * self._whole[result.seed].settled_at(self._failures) + MARGIN
+        self._known: KnownTrials = {}
+        own = Trial.of(result)
+        self._trials: dict[tuple[int, Hashable], Trial] = {(own.seed, None): own}  # by the seed and the change
+        self._failures = [verdict.name for verdict in own.verdicts if verdict.state is FAIL]
+        self._short_duration = 2 * own.settled_at(self._failures) + MARGIN
+
+    def causes_of(self, names: Sequence[str], known: KnownTrials) -> dict[str, Cause]:
+        """Return the causes of these failures. The searches for several seeds of one scenario can share `known`.
+
+        A known repetition counts towards the limit as if it were run again, so that sharing never changes an answer.
+        """
+        for key in [key for key in known if key[0] < self.result.seed]:  # a search never needs an earlier seed
+            del known[key]
+        self._known = known
+        return {name: self.cause_of(name) for name in names}
 
     def cause_of(self, name: str) -> Cause:
         """Return the cause of the failed verdict with this name."""
@@ -197,12 +210,11 @@ class CauseSearch:
         """Return the runs of the whole scenario in which the verdict fails, and the first in which it passes."""
         failing, passing = [], None
         for seed in range(self.result.seed, self.result.seed + SEEDS_TRIED + 1):
-            if seed not in self._whole:
-                self._whole[seed] = self._trial(self.result.scenario, seed)
-            if self._whole[seed].state_of(name) is FAIL:
-                failing.append(self._whole[seed])
-            elif passing is None and self._whole[seed].state_of(name) is PASS:
-                passing = self._whole[seed]
+            whole = self._trial(seed, None, lambda: self.result.scenario)
+            if whole.state_of(name) is FAIL:
+                failing.append(whole)
+            elif passing is None and whole.state_of(name) is PASS:
+                passing = whole
             if len(failing) == SEEDS_WANTED:
                 break
         return failing, passing
@@ -242,15 +254,14 @@ class CauseSearch:
                 return trial
 
     def _repeat(self, whole: Trial, positions: set[int], fixed: list[str]) -> Trial:
-        key = whole.seed, frozenset(positions), tuple(fixed)
-        if key not in self._reduced:
-            scenario = without(
-                whole.scenario, whole.entries, with_their_repairs(whole.scenario, whole.entries, positions)
-            )
+        def reduced() -> Scenario:
+            removed = with_their_repairs(whole.scenario, whole.entries, positions)
+            scenario = without(whole.scenario, whole.entries, removed)
             for entry in [entry for entry in scenario.timeline if entry.label in fixed]:
                 scenario = without_condition(scenario, whole.entries, entry)
-            self._reduced[key] = self._trial(scenario.copy_with(earliest_end=whole.ended_at), whole.seed)
-        return self._reduced[key]
+            return scenario.copy_with(earliest_end=whole.ended_at)
+
+        return self._trial(whole.seed, ("without", frozenset(positions), tuple(fixed), whole.ended_at), reduced)
 
     def _confirm(self, name: str, whole: Trial, chosen: Chosen) -> Removal | None:
         """Describe the run of the file as a user would edit it. Return None if the verdict fails there."""
@@ -261,13 +272,11 @@ class CauseSearch:
         left = {entry.index for entry in remaining.values()}
         gone = (entry for entry in written_entries(whole.scenario) if entry.position not in left)
         dropped = {e.index for e in whole.scenario.expect} - {e.index for e in reduced.scenario.expect}
+        times = tuple((entry.label, at) for entry, at in kept_times)
         error = ""
         try:
-            if id(reduced) not in self._edited:
-                self._edited[id(reduced)] = self._trial(
-                    as_edited(whole.scenario, reduced.scenario, kept_times), whole.seed
-                )
-            edited = self._edited[id(reduced)]
+            change = "edited", frozenset(left), frozenset(dropped), times
+            edited = self._trial(whole.seed, change, lambda: as_edited(whole.scenario, reduced.scenario, kept_times))
         except ScenarioError as refusal:
             edited, error = reduced, refusal.problems[0].message
         if edited.state_of(name) is FAIL:
@@ -278,7 +287,7 @@ class CauseSearch:
         new_failures = tuple(n for n in others if judged.state_of(n) is FAIL and whole.state_of(n) is not FAIL)
         return Removal(
             entries=chosen,
-            kept_times=tuple((entry.label, at) for entry, at in kept_times),
+            kept_times=times,
             repairs=tuple(entry.name for entry in gone if entry.position not in positions),
             caveat=next((verdict.caveat for verdict in judged.verdicts if verdict.name == name), ""),
             new_failures=new_failures,
@@ -288,25 +297,36 @@ class CauseSearch:
             error=error,
         )
 
-    def _trial(self, scenario: Scenario, seed: int) -> Trial:
+    def _trial(self, seed: int, change: Hashable, changed: Callable[[], Scenario]) -> Trial:
+        """Return the run of the scenario that `changed` builds and `change` identifies. Each is run only once."""
+        if (seed, change) not in self._trials:
+            self._trials[seed, change] = self._shortest_run(changed(), seed, change)
+        return self._trials[seed, change]
+
+    def _shortest_run(self, scenario: Scenario, seed: int, change: Hashable) -> Trial:
         """Return a short run if it has all the failures for good, and otherwise the whole one."""
         duration, events_left = scenario.duration or 0, self.events_left
         may_act_late = scenario.has_rates or scenario.has_rounds or scenario.components
         if duration > 4 * self._short_duration and not may_act_late:
-            short = self._judged_run(scenario.copy_with(duration=self._short_duration), seed)
+            short = self._judged_run(scenario.copy_with(duration=self._short_duration), seed, change)
             if short.settled_at(self._failures) < short.ended_at:
                 return short._replace(scenario=short.scenario.copy_with(duration=duration), ended_at=duration)
             self.events_left = events_left  # a vain attempt must not make the search give up sooner
-        return self._judged_run(scenario, seed)
+        return self._judged_run(scenario, seed, change)
 
-    def _judged_run(self, scenario: Scenario, seed: int) -> Trial:
+    def _judged_run(self, scenario: Scenario, seed: int, change: Hashable) -> Trial:
         """Run a scenario, and judge it as the original run was judged, but without the blame of components."""
-        original = self.result
+        original, events_left, key = self.result, self.events_left, (seed, change, scenario.duration)
         if original.sim_events > 2 * self.events_left:
             raise TooMuchWork  # it would hardly finish, even without gossip
+        if key in self._known and self._known[key][1] <= events_left:
+            trial, events = self._known[key]
+            self.events_left -= events
+            return trial
         collect_finished_run()
         result = self._run(scenario, seed, gossip=original.is_strict)  # only gossip shows some caveats
         trial = Trial.of(replace(result, strict=original.strict, further_judge=original.further_judge))
+        self._known[key] = trial, events_left - self.events_left
         self.runs += 1
         self._progress(self.runs)
         return trial

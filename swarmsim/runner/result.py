@@ -368,8 +368,7 @@ class Result:
         if not self.tested_causes and (names := self.testable_failures):
             from .causes import CauseSearch
 
-            search = CauseSearch(self)
-            self.tested_causes = {name: search.cause_of(name) for name in names}
+            self.tested_causes = CauseSearch(self).causes_of(names, {})
         return self.tested_causes
 
     @property

@@ -274,3 +274,28 @@ def test_a_failure_that_only_the_end_decides_is_not_judged_by_a_short_run() -> N
     found = cause(timeline, {"node": "w1", "state": "ready"}, **HALF_AN_HOUR)
 
     assert found.passes_without == [["for-good"]]
+
+
+def test_the_searches_for_two_seeds_share_their_repetitions() -> None:
+    first = failed([{"at": "10s", "crash": "w1"}, HARMLESS], W1_IS_READY)
+    second = swarmsim.run(first.scenario, 2, gossip=False)
+    known: causes.KnownTrials = {}
+    CauseSearch(first).causes_of(first.testable_failures, known)
+    search = CauseSearch(second)
+
+    found = search.causes_of(second.testable_failures, known)
+
+    assert found == second.find_causes()
+    assert search.runs == 4  # seed 4 with and without the culprit, seed 2 without the other entry, and the edited file
+    assert {seed for seed, *_ in known} == {2, 3, 4}
+
+
+@pytest.mark.parametrize("runs", [1, 2, 4, 5, 8])
+def test_sharing_does_not_move_the_limit(runs: int) -> None:
+    result = failed([{"at": "10s", "crash": "w1"}, HARMLESS], W1_IS_READY)
+    known: causes.KnownTrials = {}
+    CauseSearch(result).causes_of(result.testable_failures, known)
+    alone, sharing = (CauseSearch(result, runs * result.sim_events) for _ in range(2))
+
+    assert sharing.causes_of(result.testable_failures, known) == alone.causes_of(result.testable_failures, {})
+    assert sharing.events_left == alone.events_left

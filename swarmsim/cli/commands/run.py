@@ -131,7 +131,7 @@ def run(
         with run_progress(scenario.duration) as on_event:
             result = judged_run.run(scenario, seed, on_event=on_event, strict=strict)
         with progress_line():
-            result.find_causes()
+            _test_causes(result, of_all=all_ or any(path is not None for path in (trace, html, json_, junit)))
     if trace is not None:
         from swarmsim.analysis.report.saved import trace_lines
         from swarmsim.files import gzipped
@@ -173,6 +173,17 @@ def run(
         elif figure is not None:
             outputs.write("figure", [draw(result, figure_format(figure))])
     return result.exit_code
+
+
+def _test_causes(result: Result, of_all: bool) -> None:
+    """Test the causes of all failures, or only of those that the report without `--all` explains."""
+    if names := result.testable_failures:
+        from swarmsim.analysis.report.failures import find_failures
+        from swarmsim.analysis.report.verdict_list import MAX_EXPLAINED
+        from swarmsim.runner.causes import CauseSearch
+
+        explained = names if of_all else [f.verdict.name for f in find_failures(result, is_brief=True)[:MAX_EXPLAINED]]
+        result.tested_causes = CauseSearch(result).causes_of([name for name in names if name in explained], {})
 
 
 def _read_drawing(messages: str | None, logs: str | None, scenario: Scenario) -> MessagesOption | LogsOption | None:

@@ -42,6 +42,7 @@ from .rule_groups import failures_of, shown_in_full
 from .rules import Rule, broken_invariant, own_rule
 
 if TYPE_CHECKING:
+    from swarmsim.runner.causes import KnownTrials
     from ..scripts.runs import CommandRunner
 
 NOT_RUN = "it lasts for hours and was not run, because this component needs every heartbeat"
@@ -83,8 +84,11 @@ def run_one(
                 record = SuiteRun(spec, seed, "SKIPPED", [result.why_skipped], is_pinned=True, ended_at=result.ended_at)
                 record.idle = _idle_components(result)
             else:
-                if with_causes and own_rule(result) is None:  # a file of the suite exists to try its entries
-                    result.find_causes()
+                # A file of the suite, which has its own rule, exists to try its entries.
+                if with_causes and own_rule(result) is None and (names := result.testable_failures):
+                    from swarmsim.runner.causes import CauseSearch
+
+                    result.tested_causes = CauseSearch(result).causes_of(names, _known_trials(result.scenario, strict))
                 record = _make_record(spec, result, use_mutants, with_digest)
     except Exception as error:
         record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
@@ -93,6 +97,12 @@ def run_one(
             record.traceback = "".join(traceback.format_exception(raised))
     record.seconds = time.perf_counter() - started
     return record
+
+
+@lru_cache(maxsize=1)
+def _known_trials(scenario: Scenario, strict: bool) -> KnownTrials:
+    """Return one store for all seeds of a loaded file, because their causes are tested by mostly the same runs."""
+    return {}
 
 
 def _why_left_out(scenario: Scenario, seed: int, has_script: bool) -> str:
@@ -274,13 +284,14 @@ def add_causes(reports: list[FileReport], jobs: int | None) -> None:
     if not records:
         return
     items = [(record.spec, record.seed, record.strict) for record in records]
-    explained = ParallelMap(_blocks_with_causes, items, lambda _: (), jobs, loaders=[r.spec.load for r in records])
+    loaders = [record.spec.load for record in records]
+    explained = ParallelMap(_blocks_with_causes, items, lambda _: (), jobs, prepare=_forget_loaded, loaders=loaders)
     for record, blocks in zip(records, explained, strict=True):
         record.blocks = blocks or record.blocks
 
 
 def _blocks_with_causes(job: tuple[RunSpec, int, bool]) -> tuple[str, ...]:
-    return run_one(*job, with_digest=False, with_causes=True).blocks
+    return run_one(*job, load=_load_once, with_digest=False, with_causes=True).blocks
 
 
 def _run_jobs(

@@ -12,6 +12,9 @@ from pathlib import Path
 import pytest
 
 from swarmsim.runner.causes import CauseSearch
+from swarmsim.scenario.run_spec import RunSpec
+from swarmsim.tools.suite import runs
+from swarmsim.tools.suite.results import FileReport
 from tests.support.command import Command
 
 CULPRIT = "{at: 10s, partition: w1}"
@@ -93,3 +96,37 @@ def test_pytest_shows_the_cause(tmp_path: Path) -> None:
     arguments = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "a.yaml"]
 
     assert BRIEF in subprocess.run(arguments, cwd=tmp_path, capture_output=True, text=True, check=False).stdout
+
+
+@pytest.mark.parametrize(
+    ("option", "count"),
+    [("", 4), ("--quiet", 4), ("--all", 6), ("--json a", 6), ("--junit a", 6), ("--html a", 6), ("--trace a", 6)],
+)
+def test_run_tests_only_the_causes_that_it_prints_or_saves(
+    command: Command, monkeypatch: pytest.MonkeyPatch, option: str, count: int
+) -> None:
+    names: list[str] = []
+    cause_of = CauseSearch.cause_of
+    monkeypatch.setattr(CauseSearch, "cause_of", lambda search, name: names.append(name) or cause_of(search, name))
+    expect = [{"node": "w1", "state": "ready", "at": f"{at}s"} for at in range(60, 66)]
+
+    command(f"run a.yaml --out '' --set 'expect={json.dumps(expect)}' {option}")
+
+    assert len(names) == count
+
+
+def test_test_shares_the_repetitions_between_the_seeds_of_a_file(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    searches: list[CauseSearch] = []
+    cause_of = CauseSearch.cause_of
+    monkeypatch.setattr(CauseSearch, "cause_of", lambda search, name: searches.append(search) or cause_of(search, name))
+    monkeypatch.setattr(runs, "ParallelMap", lambda work, items, *_, **__: map(work, items))
+    monkeypatch.setattr(runs, "_loaded", [])
+    spec = RunSpec(str(tmp_path / "a.yaml"))
+    records = [runs.run_one(spec, seed) for seed in (1, 2)]
+
+    runs.add_causes([FileReport(spec.file, [record]) for record in records], jobs=1)
+
+    assert all(BRIEF in "".join(record.blocks) for record in records)
+    assert [search.runs for search in searches] == [7, 4]
