@@ -53,7 +53,7 @@ MAX_MATRIX_FAILURES = 3
 #: Without a file, these services are used for the matrix, and for a search with disabled rules or components.
 DEFAULT_SERVICES = {
     "web": {"image": "nginx:1.27", "deploy": {"replicas": 4}},
-    "db": {"image": "postgres:16", "deploy": {"replicas": 1}},
+    "db": {"image": "postgres:16", "deploy": {"replicas": 1}, "x-sim": {"accept": "empty-volume"}},
 }
 RECOVERY_QUESTION = "does the swarm recover from this?"
 COMPARISON_QUESTION = "does the swarm recover, and end as it does with unmodified SwarmKit?"

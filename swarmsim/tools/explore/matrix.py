@@ -12,6 +12,7 @@ from enum import IntEnum
 from typing import Any
 
 from swarmsim.analysis.checks.convergence.slots import LEFT_EMPTY, NO_TASK
+from swarmsim.analysis.checks.verdict import HARM
 from swarmsim.runner.batch.interruptions import Interruption, run_interrupted
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.runner.result import Result
@@ -47,7 +48,7 @@ class CrashOutcome(IntEnum):
     LATE = 1  # all tasks run in the end, but later than the convergence bound allows
     DUPLICATED = 2  # more tasks than desired run in the end
     LOST = 3  # fewer tasks than desired run in the end, or there is no leader
-    VIOLATED = 4  # a safety check or an invariant failed
+    VIOLATED = 4  # another check failed, such as Raft's safety, an invariant or that of harm to data
 
 
 @dataclass(kw_only=True)
@@ -95,7 +96,9 @@ def recovery_of(result: Result) -> CrashOutcome | None:
     services = [service for service in history.services.by_name.values() if not service.is_job]
     if result.cluster.leader() is None or not all(history.downtime[s.name].recovered for s in services):
         return CrashOutcome.LOST
-    return CrashOutcome.DUPLICATED if any(s.running.now > s.desired.now for s in services) else CrashOutcome.LATE
+    if any(s.running.now > s.desired.now for s in services):
+        return CrashOutcome.DUPLICATED
+    return CrashOutcome.VIOLATED if any(v.name == HARM for v in result.failures) else CrashOutcome.LATE
 
 
 def matrix(

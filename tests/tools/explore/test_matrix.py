@@ -7,6 +7,7 @@ import pytest
 import swarmsim
 from swarmsim.tools.explore.matrix import STEPS, CrashOutcome, matrix, recovery_of
 from swarmsim.trace.events import HostCrashed, TaskPlaced
+from tests.support.command import Command
 
 BASE = swarmsim.Scenario(cluster={"managers": 3, "workers": 2}, services={"web": {"image": "nginx"}})
 
@@ -38,3 +39,22 @@ def test_a_service_that_does_not_come_back_is_lost() -> None:
     )
 
     assert recovery_of(result) is CrashOutcome.LOST
+
+
+@pytest.mark.parametrize(
+    ("x_sim", "outcome"), [({}, CrashOutcome.VIOLATED), ({"accept": "empty-volume"}, CrashOutcome.RECOVERED)]
+)
+def test_a_database_that_is_back_in_time_without_its_data_is_not_late(
+    x_sim: dict[str, str], outcome: CrashOutcome
+) -> None:
+    scenario = BASE.but(
+        services={"db": {"image": "postgres:16", "x-sim": x_sim}},
+        timeline=[{"at": "10s", "crash": "node running db.1", "for": "30s"}],
+    )
+
+    assert recovery_of(swarmsim.run(scenario)) is outcome
+
+
+@pytest.mark.slow
+def test_the_matrix_without_a_file_passes(command: Command) -> None:
+    assert command("explore --matrix --seeds 1").code == 0
