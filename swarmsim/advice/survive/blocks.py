@@ -6,7 +6,7 @@ A *symptom* is the effect of one cause on one service. Symptoms that one sentenc
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import compress, count, takewhile
 from typing import NamedTuple
 
@@ -17,6 +17,7 @@ from swarmsim.advice.findings.grouping import MAX_NAMES
 from swarmsim.advice.findings.protections import PROTECTIONS
 from swarmsim.advice.findings.ranking import Harm
 from swarmsim.advice.findings.text import in_full
+from swarmsim.api.grouping import group_by
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
@@ -85,11 +86,10 @@ def findings(report: Report, everything: bool = False, is_folded: bool = False) 
     return [as_finding(*group, everything) for group in all_groups(report) if group.is_folded is is_folded]
 
 
-def symptoms_with_fixes(report: Report) -> tuple[list[Symptom], list[Symptom]]:
-    """Return the symptoms whose fixes the shortened report prints, and the others of the same findings."""
+def symptoms_with_fixes(report: Report) -> list[list[Symptom]]:
+    """Return the symptoms of each finding for which the shortened report prints fixes."""
     groups = [group for group in all_groups(report) if not group.is_folded]
-    shown = [group.symptoms for group in compress(groups, in_full([as_finding(*group) for group in groups]))]
-    return [symptoms[0] for symptoms in shown], [symptom for symptoms in shown for symptom in symptoms[1:]]
+    return [group.symptoms for group in compress(groups, in_full([as_finding(*group) for group in groups]))]
 
 
 def total_counts(report: Report) -> str:
@@ -349,14 +349,18 @@ def _item(report: Report, service: str, path: KeyPath) -> KeyPath:
 # ---- fixes -----------------------------------------------------------------------------------------------
 
 
+def with_same_fixes(report: Report, symptoms: Iterable[Symptom]) -> list[list[Symptom]]:
+    """Group the symptoms that can share one diff."""
+
+    def wording(remedy: Remedy) -> tuple[str, ...]:
+        return remedy_kind(remedy), confirmation(remedy), trade_off(remedy), *(fix.change for fix in remedy.fixes)
+
+    return list(group_by(symptoms, lambda symptom: tuple(map(wording, report.remedies(symptom)))).values())
+
+
 def _fixes(report: Report, symptoms: Sequence[Symptom], everything: bool) -> tuple[list[Fix], list[str]]:
-    """Return the fixes, and the services whose fixes were left out. Services with the same fixes share one diff."""
-    by_fixes: dict[object, list[Symptom]] = {}
-    for symptom in symptoms:
-        remedies = report.remedies(symptom)
-        key = tuple((remedy_kind(r), confirmation(r), trade_off(r), *(f.change for f in r.fixes)) for r in remedies)
-        by_fixes.setdefault(symptom.key if everything else key, []).append(symptom)
-    groups = list(by_fixes.values())
+    """Return the fixes, and the services whose fixes were left out."""
+    groups = [[symptom] for symptom in symptoms] if everything else with_same_fixes(report, symptoms)
     shown = groups if everything else groups[:MAX_FIXED]
     fixes = []
     for group in shown:

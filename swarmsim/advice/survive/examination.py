@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import islice
+from itertools import islice, takewhile
 
 from swarmsim.advice.findings.finding import Fix
 from swarmsim.errors import SwarmsimError
@@ -25,7 +25,7 @@ from swarmsim.scenario.survival.failure_cases import (
 )
 from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, guess_shape, one_node_options
 from .bench import Bench
-from .blocks import is_repeated, symptoms_with_fixes
+from .blocks import MAX_FIXED, is_repeated, symptoms_with_fixes, with_same_fixes
 from .changes import Change
 from .findings import Survey, Surveyor, Symptom
 from .fixes import proposals
@@ -105,10 +105,11 @@ class Examination:
     # -- fixes --
     def find_remedies(self, report: Report, everything: bool) -> None:
         """Find the remedies that the shortened report shows, or all. The former are the same in both cases."""
-        shown, with_them = symptoms_with_fixes(report)
+        shown = symptoms_with_fixes(report)
         for own, search in zip(report.all_shapes, self._searches, strict=True):
-            first = [symptom for symptom in shown if own.has(symptom)]
-            self._search(own, search, [*first, *filter(own.has, with_them)], alone=len(first))
+            findings = [symptoms for symptoms in shown if own.has(symptoms[0])]
+            ordered = [*(each[0] for each in findings), *(symptom for each in findings for symptom in each[1:])]
+            self._search(own, search, ordered, alone=len(findings), shortened=() if everything else findings)
         for own, search in zip(report.all_shapes, self._searches, strict=True):
             rest = list(own.survey.symptoms.values()) if everything else []
             if own.linked and own.shape is Shape.ONE_MANAGER:
@@ -132,11 +133,26 @@ class Examination:
         self._search(own, self._searches[0], symptoms, alone=len(symptoms) if len(own.services) <= FEW_SERVICES else 0)
         return [remedy for symptom in symptoms for remedy in own.remedies(symptom) if remedy.after] + untested
 
-    def _search(self, report: Report, search: RemedySearch, symptoms: Iterable[Symptom], alone: int) -> None:
+    def _search(
+        self,
+        report: Report,
+        search: RemedySearch,
+        symptoms: Iterable[Symptom],
+        alone: int,
+        shortened: Sequence[Sequence[Symptom]] = (),
+    ) -> None:
+        """Find the remedies of the symptoms. Of the `shortened` findings, only the fixes that fit are needed."""
         remedies = report.repair.remedies
+
+        def is_needed(symptom: Symptom) -> bool:
+            finding = next((each for each in shortened if any(other is symptom for other in each)), ())
+            groups = with_same_fixes(report, takewhile(lambda other: other.key in remedies, finding))
+            shown = [group[0] for group in groups[:MAX_FIXED] if report.remedies(group[0])]
+            return len(shown) < MAX_FIXED or search.first_fix(symptom) in map(search.first_fix, shown)
+
         wanted = [symptom for symptom in symptoms if symptom.key not in remedies]
         try:
-            for key, own in search.search(wanted, alone):
+            for key, own in search.search(wanted, alone, is_needed):
                 remedies[key] = own
                 if report.other is not None and own and own[0].elsewhere and not own[0].elsewhere.leaves_finding:
                     report.other.repair.remedies.setdefault(key, [own[0].elsewhere._replace(assumes=own[0].assumes)])

@@ -11,7 +11,7 @@ report marks a time from a shared run.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from swarmsim.scenario.compose.findings import Category, Cause
@@ -55,16 +55,29 @@ class RemedySearch:
         #: The service and the change of each fix that did harm in a simulation, or was no better.
         self.rejected: set[tuple[str, str]] = set()
 
-    def search(self, symptoms: Iterable[Symptom], alone: int) -> Iterator[tuple[SymptomKey, list[Remedy]]]:
-        """Yield the remedies of each symptom. The first `alone` symptoms get runs of their own."""
+    def search(
+        self, symptoms: Iterable[Symptom], alone: int, is_needed: Callable[[Symptom], bool]
+    ) -> Iterator[tuple[SymptomKey, list[Remedy]]]:
+        """Yield the remedies of each symptom. The first `alone` symptoms get runs of their own.
+
+        A batch is skipped if none of its symptoms `is_needed` by then. That does not change the results of the others.
+        """
         attempts = [_Attempt(s, self._root_causes(s), self.bench.before.scenario) for s in symptoms]
         for batch in [*([attempt] for attempt in attempts[:alone]), *self._batches(attempts[alone:])]:
+            if not any(is_needed(attempt.symptom) for attempt in batch):
+                continue
             for _ in range(MAX_TESTS):
                 if testing := list(filter(self._choose_fixes, batch)):
                     self._test(testing)
             for attempt in batch:
                 remedy = attempt.remedy or attempt.fallback or self._untested_advice(attempt)
                 yield attempt.symptom.key, [] if remedy is None else [remedy]
+
+    def first_fix(self, symptom: Symptom) -> list[tuple[str, str]]:
+        """Return the change and the trade-off of the fix that the search begins with, if there is one."""
+        attempt = _Attempt(symptom, self._root_causes(symptom), self.bench.before.scenario)
+        self._choose_fixes(attempt)
+        return [(fix.change, fix.trade_off) for fix in attempt.testing]
 
     def _batches(self, attempts: Sequence[_Attempt]) -> list[list[_Attempt]]:
         """Group the attempts that begin with the same change to the nodes, and those on unrelated services."""

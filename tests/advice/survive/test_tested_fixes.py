@@ -19,6 +19,7 @@ from swarmsim.cli import app
 from swarmsim.scenario.options.settings import merged
 from tests.advice.survive.conftest import STATELESS, Survive, write_stack
 from tests.support import nightly
+from tests.support.command import Command
 
 HOST_PORT = {"ports": [{"target": 443, "published": 443, "mode": "host"}]}
 DATABASE = {"image": "postgres:16", "volumes": ["store:/var/lib/postgresql/data"]}
@@ -80,6 +81,35 @@ def test_the_fixes_of_a_large_stack_share_their_runs(survive: Survive, monkeypat
 
     assert all(out.findings["stop-first", f"web{n}"]["fixes"][0]["removes"] for n in range(12))
     assert len(surveys) == 2  # the fix that is printed, and all the others
+
+
+def test_the_short_report_tests_only_the_fixes_that_it_shows(
+    command: Command, survive: Survive, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The databases share a volume, so their fixes cannot share a run. Each fix has a trade-off of its own."""
+    stack = write_stack({f"db{n}": DATABASE | {"x-sim": {"start": f"{n + 1}0s"}} for n in range(8)})
+    options = "--managers 1 --workers 1 --failure gone:w1"
+    tested, survey = [], Bench.survey
+    monkeypatch.setattr(Bench, "survey", lambda *arguments: tested.extend(arguments[1]) or survey(*arguments))
+
+    short = command(f"survive {stack} {options} --seeds 1 --jobs 1").text
+    in_short = [fix.service.removeprefix("site_") for fix in tested]
+    with_all_tested = survive(stack, options).text
+
+    assert sorted(in_short) == sorted(re.findall(r"fix for (db\d): Pin", short))
+    assert (len(in_short), len(tested) - len(in_short)) == (2, 4)
+    assert short.partition("FAIL:")[0] == with_all_tested.partition("FAIL:")[0]
+
+
+def test_a_further_service_with_a_fix_that_is_shown_is_still_tested(command: Command, in_process: None) -> None:
+    """The services need the same one, so their fixes cannot share a run."""
+    keys = {"deploy": {"restart_policy": {"condition": "none"}}, "x-sim": {"needs": {"api": "fail"}}}
+    services = {f"web{n}": keys | own for n, own in enumerate([{"ports": ["80"]}, {}] * 2)}
+    stack = write_stack(services | {"api": {"deploy": {"mode": "global"}}})
+
+    out = command(f"survive {stack} --managers 1 --workers 0 --failure power --seeds 1 --jobs 1")
+
+    assert re.findall(r"fix for (web\d and web\d):", out.text) == ["web0 and web2", "web1 and web3"]
 
 
 # ---- any stack ----------------------------------------------------------------------------------------------
