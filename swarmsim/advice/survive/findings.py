@@ -60,7 +60,7 @@ class Symptom:
 
     @property
     def stays_down(self) -> bool:
-        """Whether the table of services shows its worst failure as `down forever`."""
+        """Whether its worst failure leaves the service `down forever`, and that is not inevitable."""
         is_lasting = self.impact.ends_down and not is_inevitable(self.impact, self.trial)
         return is_lasting and is_timed(self.problem.cause) and bool(self.trial.failure)
 

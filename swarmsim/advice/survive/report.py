@@ -254,10 +254,9 @@ class Report:
             rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
             trials = filter(None, (most_unreachable(service, row.trials, NOTABLE) for row in rows))
             pairs += [(trial.unreachable[service], trial) for trial in trials]
-        kept = [(impact, trial) for impact, trial in pairs if not is_inevitable(impact, trial)]
-        if not any(impact for impact, _ in kept):  # a lasting outage hides nothing here, and "ok" would be untrue
-            kept += [(impact, trial) for impact, trial in pairs if not impact.recovers]
-        return max(kept, key=lambda pair: pair[0].rank, default=None)
+        kept = [(impact, trial) for impact, trial in pairs if not (impact.recovers and is_inevitable(impact, trial))]
+        # Of two outages that last, the inevitable one says less.
+        return max(kept, key=lambda pair: (pair[0].rank[:2], not is_inevitable(*pair), pair[0].rank), default=None)
 
     def service_table(self, name_kinds: bool = True, limit: int | None = None) -> list[list[str]]:
         """Return a header row and each service's worst impact per group. `limit` keeps only the worst services."""

@@ -172,7 +172,7 @@ class Trial(RunRecord):
 
 
 def is_inevitable(impact: Impact, trial: Trial) -> bool:
-    """Return whether an impact is left out of the table of services, where it would hide all others.
+    """Return whether nearly every stack has an impact. The table of services shows it only if it lasts.
 
     Every service is down without power or its storage. Every container without a health check can hang forever, and
     none is replaced after a clean exit under `on-failure`. A note or a finding reports these cases instead.

@@ -119,14 +119,28 @@ def test_an_unrelated_service_changes_no_verdict_on_the_others(survive: Survive,
 @pytest.mark.usefixtures("without_fixes")
 @pytest.mark.parametrize(
     ("failures", "shown"),
-    [("clean-exit", "clean-exit"), ("unhealthy", "unhealthy"), ("unhealthy --failure oom", "oom")],
+    [
+        ("clean-exit", "clean-exit"),
+        ("unhealthy", "unhealthy"),
+        ("unhealthy --failure oom", "unhealthy"),
+        ("clean-exit --failure oom", "clean-exit"),
+    ],
 )
-def test_the_table_shows_a_lasting_outage_unless_it_would_hide_another(
-    survive: Survive, failures: str, shown: str
-) -> None:
+def test_the_table_shows_a_lasting_outage_before_one_that_ends(survive: Survive, failures: str, shown: str) -> None:
     web = {"image": "nginx", "deploy": {"restart_policy": {"condition": "on-failure"}}}
 
     out = survive({"web": web, "other": {"image": "nginx"}}, f"--managers 1 --workers 0 --failure {failures} --all")
 
     [row] = [line for line in out.lines if line.startswith("web ×1")]
-    assert row.endswith(f"({shown})")
+    assert row.endswith(f"down forever ({shown})")
+
+
+@pytest.mark.usefixtures("without_fixes")
+@pytest.mark.parametrize("failures", ["unhealthy --failure oom", "oom --failure unhealthy"])
+def test_of_two_lasting_outages_the_table_shows_the_one_that_few_stacks_have(survive: Survive, failures: str) -> None:
+    web = {"image": "nginx", "ports": ["80:80"], "deploy": {"restart_policy": {"condition": "none"}}}
+
+    out = survive({"web": web}, f"--managers 1 --workers 0 --failure {failures}")
+
+    [row] = [line for line in out.lines if line.startswith("web ×1")]
+    assert row.endswith("down forever (oom)")
