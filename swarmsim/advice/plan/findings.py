@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import chain
 
 from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import LEVELS, Basis, Finding, Fix, Level, worst_first
@@ -45,14 +46,25 @@ def all_findings(plan: Plan) -> list[Finding]:
     """Return all findings, worst first."""
     rules = [_refused, data_findings, writer_findings, _lost_quorums, _shrunk_clusters, _never_finishing, _one_offs]
     rules += [_downtime, version_findings, request_findings, _may_not_start, time_findings, _manual, _orphans]
-    rules += [_lost_protections]
-    findings = (
-        finding for rule in [*rules, ignored_findings, flaw_findings, present_findings] for finding in rule(plan)
-    )
+    rules += [_lost_protections, ignored_findings, flaw_findings, present_findings]
+    by_rule = {rule: list(rule(plan)) for rule in rules}
+    if names := unable_to_start(plan, chain(*by_rule.values())):
+        for rule in (_downtime, request_findings, time_findings, _lost_protections):
+            by_rule[rule] = list(rule(plan.with_crashing(names)))
+    findings = chain(*by_rule.values())
     unsorted = list({(each.identity, each.message): each for each in findings}.values())
     unsorted += client_findings(plan, [*unsorted])
     order: list[str] = list(RULES)
     return worst_first(sorted(unsorted, key=lambda finding: order.index(finding.code)))
+
+
+def unable_to_start(plan: Plan, findings: Iterable[Finding]) -> list[str]:
+    """Return the services whose files show that the new containers fail, which the simulation does not know."""
+    reported = {each.services for each in findings if (each.level, each.code) == ("error", "no-start")}
+    names = (name for name in plan.with_action(Action.CREATED, Action.REPLACED) if (plan.short_name(name),) in reported)
+    well = (name for name in names if plan.impact(name).recovers and not plan.impact(name).crashing)
+    failed = {name for rollout in plan.rollouts for name in rollout.failed}
+    return [name for name in well if name not in failed and ServiceFacts(plan.after, name).size > 0]
 
 
 def on_all_shapes(plans: Sequence[Plan], by_shape: Sequence[list[Finding]], guess: ShapeGuess) -> list[Finding]:

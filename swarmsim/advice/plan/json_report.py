@@ -82,7 +82,7 @@ def as_json(report: Report) -> dict[str, Any]:
 def _rollout(report: Report) -> dict[str, Any]:
     """Return the keys that depend on the nodes."""
     plan, seen = report.plan, report.for_clients
-    versions = end_versions(plan)
+    versions = end_versions(seen)
     return {
         "nodes": list(map(plan.hide_variables, plan.scenario.nodes)),
         "duration": _seconds(report.duration),

@@ -20,7 +20,7 @@ from swarmsim.text import count_of
 from swarmsim.trace.application import RequestPath
 from .changes import Action, ServiceChange
 from .comparison import Comparison, crashing_behaviour, published_ports
-from .rollout import Refusal, Rollout, simulate, with_behaviours
+from .rollout import Refusal, Rollout, Setup, simulate, with_behaviours
 from .setup import setup_of
 
 #: Up to this product of the seeds and the services plus nodes, starting worker processes takes longer than it saves.
@@ -31,13 +31,17 @@ class Plan(Comparison):
     """The prediction for a deploy. Each result is the worst of all seeds."""
 
     @cached_property
+    def setup(self) -> Setup:
+        return setup_of(self)
+
+    @cached_property
     def rollouts(self) -> list[Rollout]:
         """The simulated deploys. One seed is enough to find the refusals if no task starts or stops."""
         is_quiet = all(change.action in (Action.UNCHANGED, Action.ORPHANED) for change in self.requested.values())
         is_quiet &= not any(service.state and service.state.is_mid_update for service in self.running.services.values())
         seeds = self.options.seeds[:1] if is_quiet else self.options.seeds
         is_small = len(seeds) * (len(self.before.services) + len(self.scenario.hosts)) <= SMALL_PLAN
-        return simulate(setup_of(self), seeds, self.options.jobs or (1 if is_small else None))
+        return simulate(self.setup, seeds, self.options.jobs or (1 if is_small else None))
 
     def with_crashing(self, names: Collection[str]) -> Plan:
         """Return the plan of the same deploy if the new containers of these services exit at once."""
@@ -45,10 +49,14 @@ class Plan(Comparison):
         def new(spec: ServiceSpec) -> ContainerBehaviour:
             return crashing_behaviour(spec) if spec.name in names else spec.task.container.behaviour
 
-        setup = with_behaviours(setup_of(self), running=lambda spec: spec.task.container.behaviour, new=new)
-        plan = Plan(self.running, self.scenario, self.options)
-        plan.rollouts = simulate(setup, self.options.seeds, 1)
-        return plan
+        plan = Plan(self.running, self.scenario, self.options._replace(jobs=1))
+        plan.setup = with_behaviours(self.setup, running=lambda spec: spec.task.container.behaviour, new=new)
+        return self._crashing.setdefault(frozenset(names), plan)
+
+    @cached_property
+    def _crashing(self) -> dict[frozenset[str], Plan]:
+        """The results of `with_crashing`, so that each is simulated only once."""
+        return {}
 
     @cached_property
     def changes(self) -> dict[str, ServiceChange]:

@@ -27,7 +27,7 @@ from swarmsim.text import align_table, capitalize_first, count_of, format_range,
 from .assumptions import Assumption, assumptions, decisive, notes_on_times
 from .changes import Action
 from .client import describe_client
-from .findings import all_findings, on_all_shapes
+from .findings import all_findings, on_all_shapes, unable_to_start
 from .fix_check import FixCheck
 from .locations import key_path, quote
 from .planner import Plan
@@ -221,7 +221,7 @@ class Report:
     @property
     def caveat(self) -> str:
         """Names the services that meet `--max-downtime` with assumed times, or is ""."""
-        names = [*map(self.plan.short_name, passing_on_assumptions(self.plan))]
+        names = [*map(self.plan.short_name, passing_on_assumptions(self.for_clients))]
         if not names:
             return ""
         return f"{join_and(names)} {'meets' if len(names) == 1 else 'meet'} --max-downtime with assumed times"
@@ -230,7 +230,7 @@ class Report:
     def duration(self) -> int | None:
         """The time until the deploy is complete. It is None if that never happens, and 0 if no task starts."""
         plan = self.plan
-        if plan.refusals or any(map(plan.why_blocked, plan.sent)):
+        if plan.refusals or self._unable_to_start or any(map(plan.why_blocked, plan.sent)):
             return None
         return plan.duration if plan.duration > 100_000 else 0
 
@@ -286,8 +286,8 @@ class Report:
 
     def _effect(self, name: str) -> str:
         """Say what the clients of a service notice, or return "" if there is nothing to say."""
-        plan, impact = self.plan, self.plan.impact(name)
-        if self._cannot_start(name):
+        plan, impact = self.for_clients, self.for_clients.impact(name)
+        if name in self._unable_to_start:
             return "the new container does not start"
         if plan.why_blocked(name):
             return "never finishes"
@@ -303,20 +303,14 @@ class Report:
             return "the downtime is not known"
         return "it is down already" if name in plan.rollouts[0].down_before else "no downtime"
 
-    def _cannot_start(self, name: str) -> bool:
-        """Return whether the files show that the new containers fail, which the simulation does not know."""
-        own = (each for each in self._untested[0] if each.services == (self.plan.short_name(name),))
-        has_failed = any(name in rollout.failed for rollout in self.plan.rollouts)
-        if has_failed or not any((each.level, each.code) == ("error", "no-start") for each in own):
-            return False
-        impact, starts = self.plan.impact(name), self.plan.changes[name].action in (Action.CREATED, Action.REPLACED)
-        return starts and ServiceFacts(self.plan.after, name).size > 0 and impact.recovers and not impact.crashing
+    @cached_property
+    def _unable_to_start(self) -> list[str]:
+        return unable_to_start(self.plan, self._untested[0])
 
     @cached_property
     def for_clients(self) -> Plan:
         """The plan that gives the times down and the lost requests. Containers that cannot start also fail in it."""
-        names = list(filter(self._cannot_start, self.plan.sent))
-        return self.plan.with_crashing(names) if names else self.plan
+        return self.plan.with_crashing(self._unable_to_start) if self._unable_to_start else self.plan
 
     def key_changes(self, name: str) -> list[KeyChange]:
         """Return the changed keys of a service, those that restart it first."""

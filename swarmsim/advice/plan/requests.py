@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.advice.impact.request_counts import RequestCount, describe_assumed_needs
+from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.report.requests import describe_client
 from swarmsim.scenario.steps.proxy import Forwarding, forwarding
 from swarmsim.text import count_of, format_range, join_and
@@ -65,7 +66,7 @@ def _explain(plan: Plan, requests: RequestCount, stale: StaleList | None) -> tup
     if source and any(route.service == name for route in plan.ended_routes):
         return [f"The count leaves out the requests that fail because a route to {plan.short_name(name)} ends."], None
     down = [other for other in dict.fromkeys((source, name, *requests.assumed_needs)) if plan.impact(other).down]
-    details = [f"{plan.short_name(other)} is down for {format_range([plan.impact(other).down])}." for other in down]
+    details = [f"{plan.short_name(other)} {_time_down(plan.impact(other))}." for other in down]
     details += [describe_period([stale])] if stale else []
     if requests.assumed_needs:
         details.append("To say which services a service needs, use x-sim: {needs: [...]}.")
@@ -77,6 +78,10 @@ def _explain(plan: Plan, requests: RequestCount, stale: StaleList | None) -> tup
     if plan.is_simulated(name) and not plan.times[name].has_health_check:
         return ["Without a health check, a new container gets requests before it can answer."], "Add a healthcheck."
     return [], None
+
+
+def _time_down(impact: Impact) -> str:
+    return "stays down" if impact.ends_down else f"is down for {format_range([impact.down])}"
 
 
 def _uncounted(plan: Plan, lists: Sequence[StaleList]) -> Iterator[Finding]:

@@ -21,7 +21,6 @@ from .changes import Action
 from .locations import about
 from .planner import Plan
 from .rollout import simulate, with_behaviours
-from .setup import setup_of
 
 _OLD_GRACE = "A running container keeps its old stop_grace_period. The new one counts from the next update on."
 
@@ -157,7 +156,7 @@ def _downtimes_with(plan: Plan, times: Mapping[str, Mapping[str, Any]]) -> dict[
         own = times.get(spec.name, {})
         return replace(spec.task.container.behaviour, **{key: own[key] for key in keys if key in own})
 
-    setup = with_behaviours(setup_of(plan), running=partial(slowed, ["stop"]), new=partial(slowed, ["start", "listen"]))
+    setup = with_behaviours(plan.setup, running=partial(slowed, ["stop"]), new=partial(slowed, ["start", "listen"]))
     [rollout] = simulate(setup, plan.options.seeds[:1], 1)
     down = {name: rollout.impacts.get(name, Impact()).down for name in times}
     behind = {name: impact.down for entry, impact in plan.entry_impacts(rollout) for name in plan.down_behind(entry)}

@@ -274,3 +274,32 @@ def test_less_memory_for_a_store_is_not_checked(plan: PlanChange, old: str, new:
     before, after = ({"db": POSTGRES | on(resources={"limits": {"memory": limit}})} for limit in (old, new))
 
     assert ("can run within the new memory limit" in plan(before, after).text) is is_listed
+
+
+@pytest.mark.parametrize(("image", "starts"), [("postgres:17", False), ("postgres:16.4", True)])
+def test_a_database_that_cannot_start_has_no_duration_and_keeps_its_clients_down(
+    plan: PlanChange, image: str, starts: bool
+) -> None:
+    web = {"ports": ["80:80"], "x-sim": {"needs": {"db": "fail"}}}
+    old, new = ({"db": db, "web": web} for db in (POSTGRES, POSTGRES | {"image": image}))
+
+    planned = plan(old, new, f"{ONE_NODE} --max-downtime 1m --request web@5/s")
+
+    assert planned.rules() == ([] if starts else ["no-start", "downtime"])
+    assert (planned.data["duration"] is not None, "meets --max-downtime" in planned.text) == (starts, starts)
+    [lost] = [each for each in planned.data["findings"] if each["rule"] == "lost-requests"]
+    assert lost["message"].startswith(f"{planned.data['requests'][0]['lost']} of ")
+    assert ("web stays down." in lost["details"]) is not starts
+
+
+@pytest.mark.parametrize(
+    ("image", "errors", "ends_on"), [("postgres:17", ["no-start", "downtime"], "old"), ("postgres:16.4", [], "new")]
+)
+def test_the_rollback_of_a_database_that_cannot_start_counts_as_downtime(
+    plan: PlanChange, image: str, errors: list[str], ends_on: str
+) -> None:
+    db = POSTGRES | {"x-sim": {"start": "10s"}, "deploy": {"update_config": {"failure_action": "rollback"}}}
+
+    planned = plan({"db": db}, {"db": db | {"image": image}}, f"{ONE_NODE} --max-downtime 18s")
+
+    assert (planned.rules(), planned.data["services"]["db"]["ends_on"]) == (errors, ends_on)
