@@ -5,11 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 ADVICE = """\
-- **`plan`** gives the duration of a deploy, and judges `--max-downtime` and lost requests, as if a database with the
-  finding `no-start` had started. That finding is an error anyway.
-- **`why`** does not name a version that another service has run on the same volume.
-- **`survive`** leaves a lasting outage after `clean-exit` or `unhealthy` out of its table of services if the cell has
-  another outage to show. Only the finding reports it then."""
+- **`why`** does not name a version that another service has run on the same volume."""
 
 RUNS = """\
 - **Requests** time out instead of being refused if a power cut ends while another fault keeps the engine stopped.
