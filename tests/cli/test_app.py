@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from matplotlib.figure import Figure
 
 import swarmsim
 from swarmsim.cli import app
@@ -259,12 +260,11 @@ def test_the_verdicts_are_printed_before_the_figure_is_drawn(
 ) -> None:
     seen = []
 
-    def draw(*arguments: object) -> bytes:
+    def draw(*arguments: object) -> Figure:
         seen.append(capsys.readouterr().out)
-        return b""
+        return Figure()
 
-    monkeypatch.setattr("swarmsim.cli.commands.figure_process._start", lambda: None)
-    monkeypatch.setattr("swarmsim.cli.commands.figure_process._draw", draw)
+    monkeypatch.setattr("swarmsim.cli.commands.run.usual_figure", draw)
 
     assert app.main(["run", "small.yaml"]) == 0
 

@@ -56,7 +56,6 @@ def test_the_package_uses_no_posix_only_name_without_a_fallback() -> None:
 
     # Each is used only after a check that it exists.
     assert uses == {
-        ("figure_process.py", "os.sched_getaffinity"),
         ("processes.py", "os.sched_getaffinity"),
         ("deployment.py", "os.fork"),
         *(("process.py", name) for name in ("os.setsid", "os.killpg", "signal.SIGKILL", "import resource")),

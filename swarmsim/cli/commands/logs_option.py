@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from .figure_process import import_plots
+from .figure import import_plots
 
 if TYPE_CHECKING:
     from swarmsim.analysis.plots.style import Picture

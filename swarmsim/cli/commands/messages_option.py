@@ -8,7 +8,7 @@ from swarmsim.api.values import Micros, format_duration, parse_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.language import time_refs
 from swarmsim.text import shell_quote
-from .figure_process import import_plots
+from .figure import import_plots
 
 if TYPE_CHECKING:
     from swarmsim.analysis.plots.style import Picture

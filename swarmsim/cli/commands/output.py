@@ -212,14 +212,9 @@ def figure_path(figure: str | None, out: str | None, name: str, force: bool) -> 
     return path
 
 
-def figure_format(path: str) -> str:
-    extension = path.lower()[-3:]
-    return extension if extension in ("png", "pdf") else "svg"
-
-
 def write_figure(outputs: Outputs, figure: Figure) -> None:
-    picture = io.BytesIO()
-    figure.savefig(picture, format=figure_format(outputs.paths["figure"]))
+    picture, extension = io.BytesIO(), outputs.paths["figure"].lower()[-3:]
+    figure.savefig(picture, format=extension if extension in ("png", "pdf") else "svg")
     outputs.write("figure", [picture.getvalue()])
 
 

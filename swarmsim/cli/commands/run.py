@@ -9,18 +9,9 @@ import typer
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.options.overrides import Overrides
+from .figure import usual_figure
 from .option_groups import with_overrides
-from .output import (
-    Force,
-    Outputs,
-    echo,
-    figure_format,
-    figure_path,
-    is_file_name,
-    output_option,
-    safe_file_name,
-    write_figure,
-)
+from .output import Force, Outputs, echo, figure_path, is_file_name, output_option, safe_file_name, write_figure
 from .parsing import reject_options
 from .progress import progress_line, run_progress
 from .report_options import FigureFile, FigureFolder, Json, Junit, Quiet, Strict
@@ -100,12 +91,6 @@ def run(
     wants_figure = not quiet or out is not None or figure is not None or any(drawings.values())
     has_no_figure = "" in (out, figure)
     reject_options(drawings if has_no_figure else {}, "an empty --out or --output")
-    if wants_figure and not any(drawings.values()):  # before the imports below, which take half of a short run
-        from .figure_process import figure_drawer
-
-        task = pipeline[0] if pipeline else ""
-        # A user's command has processes of its own, which need the second core.
-        draw = ctx.with_resource(figure_drawer(in_parallel=not has_no_figure and not script, task=task))
     from swarmsim.scenario.run_spec import RunSpec
 
     spec = RunSpec(
@@ -168,10 +153,9 @@ def run(
         print_run(result, quiet=quiet, everything=all_, figure=figure, written=written, figure_notes=figure_notes)
         sys.stdout.flush()
     finally:  # also if the output pipe is closed early
-        if figure is not None and drawing:
-            write_figure(outputs, drawing.figure())
-        elif figure is not None:
-            outputs.write("figure", [draw(result, figure_format(figure))])
+        if figure is not None:
+            task = pipeline[0] if pipeline else ""
+            write_figure(outputs, drawing.figure() if drawing else usual_figure(result, task))
     return result.exit_code
 
 
