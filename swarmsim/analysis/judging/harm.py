@@ -75,7 +75,11 @@ def _is_reported(harm: Harm, result: FinishedRun, others: Sequence[Verdict]) -> 
 
 def _lasts_to_the_end(verdict: Verdict, harm: Harm, result: FinishedRun) -> bool:
     """Return whether an expectation has failed for the harm itself, and not for an earlier outage."""
-    return verdict.at is None or verdict.at >= harm.at or not result.history.downtime[harm.service].outages
+    if verdict.at is None or verdict.at >= harm.at:
+        return True
+    if harm.kind is HarmKind.NO_COMMIT:
+        return verdict.at >= result.history.without_leader[-1].since
+    return not result.history.downtime[harm.service].outages
 
 
 def _how_to_accept(harms: Sequence[Harm], result: FinishedRun) -> tuple[str, ...]:

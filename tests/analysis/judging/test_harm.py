@@ -304,6 +304,17 @@ def test_a_fault_that_is_due_to_end_after_the_run_is_no_lasting_harm(fault: Keys
     assert run({"web": WEB}, fault | keys, duration="90s").state == state
 
 
+@pytest.mark.parametrize(("until", "harm"), [("25s", [("leader-cannot-commit", "")]), ("80s", [])])
+def test_a_frozen_leader_is_reported_once_if_an_expectation_has_seen_it(until: str, harm: list[Any]) -> None:
+    earlier = [{"at": "10s", "crash": "m1", "for": "5s"}] if harm else []
+    expect = [{"leader": "any", "uptime": "95%", "from": "9s", "until": until}]
+
+    result = run({"web": WEB}, *earlier, {"at": "60s", "freeze": "m1"}, expect=expect, duration="130s")
+
+    assert result.verdicts[0].state == "FAIL"
+    assert harm_of(result) == harm
+
+
 ROUTED = {"traefik.http.routers.web.rule": "Host(`a`)", "traefik.docker.network": "edge"}
 SKIPPED = ROUTED | {"traefik.swarm.network": "edge"}
 
