@@ -8,7 +8,7 @@ from random import Random
 import pytest
 
 from swarmsim.analysis.checks import BoundExpectation, History, ScenarioBinding, related
-from swarmsim.analysis.checks.expectations.evaluation import evaluate
+from swarmsim.analysis.checks.expectations.evaluation import _judge, evaluate
 from swarmsim.analysis.checks.expectations.properties import judge_of
 from swarmsim.analysis.checks.expectations.quantity import condition_spans
 from swarmsim.trace.events import ContainerExited, ContainerStarted, NodeChanged
@@ -48,6 +48,9 @@ def is_exception(e: BoundExpectation, history: History) -> bool:
         return False
     parts = [batch.expectation for batch in e.batches] or [e]
     for part in (part for part in parts if not evaluate(part, history, history.end).passed):
+        if hidden_from := _judge(part, history, history.end).hidden_from:  # the effect shows without the later entries
+            if (alone := history.without_entries_from(hidden_from)) and is_exception(part, alone):
+                continue
         [quantity] = judge_of(part).quantities(part, history)
         held = condition_spans(quantity, part.after - 1, history.end)[0]
         if not held.is_met or held.until is None:

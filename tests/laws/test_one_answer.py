@@ -81,7 +81,8 @@ def lacks_every_way_back(history: History, at: int) -> bool:
             is_dropped[recorded.event.node, recorded.event.peer] = isinstance(recorded.event, AddressesDropped)
     tasks = [task for task in history.tasks.by_id.values() if task.last.service == "web"]
     hosts = [task.last.node for task in tasks if task.container.at(at) and task.at(at).desired is TaskState.RUNNING]
-    faults = [action for action in history.entries.actions if action.is_active_in(Period(at, at + 1))]
+    active = (action for action in history.entries.actions if action.is_active_in(Period(at, at + 1)))
+    faults = [action for action in active if action.verb not in ("delay", "loss")]  # these cut no client off
     cut_off = [node for fault in faults if isinstance(fault.event, FaultStarted) for node in fault.event.nodes]
     clients = [name for name, node in history.nodes.by_name.items() if node.on.at(at) and name not in cut_off]
     return any(all(is_dropped.get((host, client)) for host in hosts) for client in clients)

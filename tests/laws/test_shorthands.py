@@ -241,6 +241,9 @@ def assert_same_verdicts(random: Random, short: list[Keys], long: list[Keys], an
         expect = [keys | {"after": after} for keys in timed]
         expect += [{"leader_changes": 0}, {"service": "web", "uptime": "90%"}, view | {"at": f"{after} + {limit}"}]
         verdicts.append(runbooks.run(data, timeline=[*others, *timeline], expect=expect).verdicts)
+    if any(verdict.name == "timeline" and verdict.state == "UNKNOWN" for verdict in verdicts[0]):
+        # A fault that did not fire has no end, although its repair has a time. Neither run may pass then.
+        verdicts = [[verdict for verdict in each if verdict.name == "timeline"] for each in verdicts]
     for own, expanded in zip(*verdicts, strict=True):
         assert own.state == expanded.state, f"{others} {short}: {own}; {expanded}"
 

@@ -420,7 +420,6 @@ CORRECT = [
     "choices:SlowDispatcher",
     "choices:Canary",
     "choices:BinPack",
-    "choices:Scaler",
     "choices:AtMostSixPerNode",
 ]
 
@@ -430,6 +429,15 @@ def test_a_correct_component_passes_the_suite(command: Command, component: str) 
     ran = command(f"test orchestration --quiet --with-component {component}")
 
     assert ran.code == 0, ran.out
+
+
+@pytest.mark.nightly
+def test_a_component_that_never_acts_in_the_suite_breaks_no_file_but_is_untested(command: Command) -> None:
+    ran = command("test orchestration --quiet --json report.json --with-component choices:Scaler")
+
+    report = json.loads(Path("report.json").read_text(encoding="utf-8"))
+    assert (ran.code, bool(report["untested_components"])) == (1, True)
+    assert {run["state"] for run in report["runs"]} == {"PASS", "SKIPPED"}
 
 
 @pytest.mark.parametrize(
