@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from functools import partial
+from typing import Any
 
 import pytest
 
+import swarmsim
 from swarmsim.analysis.checks import related
 from swarmsim.analysis.checks.expectations.later_entries import LaterEntries, periods_lost_to_entries
 from swarmsim.analysis.history import View
@@ -138,3 +140,20 @@ def test_a_later_kill_does_not_end_a_crash_loop() -> None:
     story = RecoveryStory(1, **EXITS_ALONE).at(5).command("pause", "w3").at(10).loses(why="exited").at(12).gains()
 
     assert story.at(14).kill().judge(restored(10, after=5, entry="pause")).state == "FAIL"
+
+
+@pytest.mark.parametrize(("keys", "state"), [({"run": "15s", "exit": 1}, "FAIL"), ({}, "PASS")])
+def test_a_later_fault_does_not_end_a_crash_loop(keys: dict[str, Any], state: str) -> None:
+    scenario = swarmsim.Scenario(
+        cluster={"managers": 1, "workers": 2, "swarm": {"dispatcher_heartbeat": "2s"}},
+        services={"web": {"image": "web:1", "deploy": {"mode": "global"}, "x-sim": {"start": "500ms", **keys}}},
+        timeline=[
+            {"at": "16s", "update": "web", "force": True},
+            {"at": "17s", "partition": "w1", "for": "25s"},
+            {"at": "18s", "rollback": "web"},
+        ],
+        expect=[{"service": "web", "restored_within": "40s", "after": "update"}],
+        duration="120s",
+    )
+
+    assert swarmsim.run(scenario, 20823165).verdicts[0].state == state

@@ -104,6 +104,8 @@ def _without_later_entries(recovery: RecoveryPeriod, later: LaterEntries, view: 
             parts.append(part)
         elif cause.action.at < later.since:  # the end of an earlier fault, such as an engine that starts again
             parts.append(part._replace(is_resumed=True))
+    if parts and recovery.is_crash_loop:  # a later fault that takes another replica does not end the loop
+        return [parts[0]._replace(until=recovery.until)]
     return parts
 
 
