@@ -153,7 +153,7 @@ def test_run_without_duration_gives_the_same_restored_within_verdict_as_a_longer
 
             longer = run(spec | {"expect": [expect], "duration": f"{2 * result.ended_at + duration('300s')}us"})
 
-            verdict, later = result.verdicts[0], longer.verdicts[0]
+            verdict, later = result.as_if_tested().verdicts[0], longer.as_if_tested().verdicts[0]
             counts[str(verdict.state)] += 1
             assert verdict.state == later.state, f"seed {seed}: {verdict}, but in the longer run {later}"
             assert verdict.state != "UNKNOWN" or "run ended" not in verdict.seen, f"seed {seed}: {verdict}"
