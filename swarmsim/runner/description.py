@@ -16,6 +16,7 @@ from swarmsim.scenario.faults.base import Fault, has_effect
 from swarmsim.scenario.language.cluster_schema import CSI, HostConfig
 from swarmsim.scenario.language.network_and_raft import timer_ticks
 from swarmsim.scenario.language.properties import Need
+from swarmsim.scenario.language.selectors import candidates
 from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.gossip.config import GossipConfig
 from swarmsim.trace.application import PathStep
@@ -155,6 +156,25 @@ def may_end_without_routes(scenario: Scenario, history: History) -> bool:
         elif action.ended_at is None or action.verb == "change_address":
             return True
         if scenario.duration is not None and history.end < action.ended_at + MAX_WAIT:
+            return True
+    return False
+
+
+def expects_missing_routes(scenario: Scenario) -> bool:
+    """Predict `may_end_without_routes` from the file. One run with gossip is faster than a run and its repetition."""
+    if not scenario.services or not may_lose_routes(scenario):
+        return False
+    if scenario.without or _loses_routes_without_faults(scenario):
+        return True
+    for entry in (entry for entry in scenario.timeline if not (entry.action.keeps_routes or entry.rate)):
+        if has_effect(entry.action, Effect.CRASHES_ENGINE):
+            nodes = {name for selector in entry.targets.values() for name in candidates(selector)}
+            if not entry.has_end or (nodes and nodes.isdisjoint(scenario.managers)):
+                continue
+        elif not entry.has_end:
+            return True
+        earliest_end = entry.at.low + min(entry.duration_range or [0])
+        if scenario.duration is not None and scenario.duration < earliest_end + MAX_WAIT:
             return True
     return False
 

@@ -14,11 +14,12 @@ from typing import SupportsIndex
 
 from swarmsim.runner import live
 from swarmsim.runner import run as runner
-from swarmsim.runner.description import may_lose_routes
+from swarmsim.runner.description import expects_missing_routes, may_lose_routes
 from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.arguments import check_callbacks, check_switches
 from swarmsim.scenario.options.seeds import read_seed
+from swarmsim.scenario.run_spec import read_scenario
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.recorder import Recorded
 
@@ -69,6 +70,8 @@ def run(
     check_callbacks(until=until, on_event=on_event)
     check_switches(verbose=verbose, gossip=gossip, strict=strict)
     seed = None if seed is None else read_seed(seed)
+    scenario = read_scenario(scenario)
+    gossip = gossip or (until is None and expects_missing_routes(scenario))
     result = runner.run(
         scenario, seed, verbose=verbose, until=until, on_event=on_event, components=components, gossip=gossip
     )

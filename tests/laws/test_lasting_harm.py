@@ -15,6 +15,7 @@ from ruamel.yaml import YAML
 
 import swarmsim
 from swarmsim.analysis.checks.verdict import Verdict
+from swarmsim.runner import run as runner
 from tests.support import nightly
 from tests.witness import harm as witness
 from . import runbooks
@@ -109,7 +110,7 @@ def case(seed: int) -> Data:
 
 
 def run(data: Data, gossip: bool = True) -> swarmsim.Result:
-    return swarmsim.run(swarmsim.Scenario(**data), gossip=gossip).as_if_tested()
+    return runner.run(swarmsim.Scenario(**data), gossip=gossip).as_if_tested()
 
 
 def harm_verdict(result: swarmsim.Result) -> Verdict | None:

@@ -10,7 +10,7 @@ import pytest
 
 import swarmsim
 from swarmsim.runner.result import Result
-from swarmsim.runner.run import needs_gossip
+from swarmsim.runner.run import needs_gossip, run
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.tools.explore.generators.generate import generate_scenario
 from swarmsim.tools.suite.runs import run_one
@@ -50,7 +50,7 @@ def learned_elsewhere(result: Result) -> Iterator[bool]:
 def test_skipping_gossip_changes_no_other_result(seed: int) -> None:
     scenario = swarmsim.Scenario(**FAULTY)
 
-    full, less = swarmsim.run(scenario, seed), swarmsim.run(scenario, seed, gossip=False)
+    full, less = run(scenario, seed), run(scenario, seed, gossip=False)
 
     assert any(full.trace.of(PeerSuspected)) and not any(less.trace.of(PeerSuspected))
     assert less.sim_events < full.sim_events
@@ -61,7 +61,7 @@ def test_skipping_gossip_changes_no_other_result(seed: int) -> None:
 def test_skipping_gossip_changes_no_other_result_in_generated_scenarios(number: int) -> None:
     scenario = swarmsim.Scenario.from_data(generate_scenario(number), f"drawn-{number}")
 
-    assert observable(swarmsim.run(scenario, number, gossip=False)) == observable(swarmsim.run(scenario, number))
+    assert observable(run(scenario, number, gossip=False)) == observable(run(scenario, number))
 
 
 def test_batch_run_and_single_run_give_the_same_digest() -> None:
@@ -87,8 +87,36 @@ def test_gossip_is_kept_if_the_scenario_depends_on_it(more: dict[str, Any], need
     scenario = swarmsim.Scenario(**{**FAULTY, **more})
 
     assert needs_gossip(scenario) is needed
-    result = swarmsim.run(scenario, gossip=False)
+    result = run(scenario, gossip=False)
     assert any(learned_elsewhere(result)) is needed
+
+
+@pytest.mark.parametrize(
+    ("entry", "keys", "has_gossip"),
+    [
+        ({"partition": "w1"}, {}, True),
+        ({"partition": "w1", "for": "10s"}, {}, False),
+        ({"partition": "w1", "for": "10s"}, {"duration": "2m"}, True),
+        ({"partition": "w1", "for": "10s"}, {"duration": "6m"}, False),
+        ({"crash": "leader", "for": "10s"}, {"duration": "2m"}, True),
+        ({"crash": "m2", "for": "10s"}, {"duration": "2m"}, True),
+        ({"crash": "leader"}, {"duration": "2m"}, False),
+        ({"crash": "w1", "for": "10s"}, {"duration": "2m"}, False),
+        ({"kill": "web.1"}, {"duration": "2m"}, False),
+    ],
+)
+def test_gossip_is_kept_if_skipping_it_would_take_a_second_run(
+    entry: dict[str, Any], keys: dict[str, Any], has_gossip: bool
+) -> None:
+    cluster, timeline = {"managers": 3, "workers": 3}, [{"at": "5s", **entry}]
+    scenario = swarmsim.Scenario(cluster=cluster, services=FAULTY["services"], timeline=timeline, **keys)
+
+    result, skipped = swarmsim.run(scenario, gossip=False), run(scenario, gossip=False)
+
+    assert result.cluster.spec.gossip is has_gossip
+    assert result.history_with_routes is result.history
+    assert (skipped.history_with_routes is not skipped.history) is has_gossip
+    assert observable(result) == observable(skipped)
 
 
 def test_gossip_is_kept_for_custom_components() -> None:

@@ -12,6 +12,7 @@ import yaml
 
 import swarmsim
 from swarmsim.analysis.report.page import report_lines
+from swarmsim.runner import run as runner
 from tests.support.command import Command
 
 Keys = dict[str, Any]
@@ -77,7 +78,7 @@ HARMFUL = {
 def test_lasting_harm_fails_until_the_printed_line_is_added(case: str, gossip: bool) -> None:
     kind, keys = deepcopy(HARMFUL[case])
 
-    result = swarmsim.run(swarmsim.Scenario(**keys), gossip=gossip)
+    result = runner.run(swarmsim.Scenario(**keys), gossip=gossip)
 
     [(found, service)] = harm_of(result)
     assert (result.exit_code, found) == (1, kind)
@@ -87,7 +88,7 @@ def test_lasting_harm_fails_until_the_printed_line_is_added(case: str, gossip: b
     else:
         spec = keys["services"][service]
         keys["services"][service] = spec | {"x-sim": spec.get("x-sim", {}) | line["x-sim"]}
-    assert swarmsim.run(swarmsim.Scenario(**keys), gossip=gossip).passed
+    assert runner.run(swarmsim.Scenario(**keys), gossip=gossip).passed
 
 
 @pytest.mark.parametrize("case", HARMFUL)
@@ -177,7 +178,7 @@ def test_routes_that_gossip_restores_are_no_harm_unless_the_run_ends_first(
 ) -> None:
     scenario = swarmsim.Scenario(**keys_of({"web": WEB}, {"at": "10s", "crash": "nodes", "for": "15s"}, **keys))
 
-    assert swarmsim.run(scenario, gossip=gossip).state == state
+    assert runner.run(scenario, gossip=gossip).state == state
 
 
 @pytest.mark.parametrize(
