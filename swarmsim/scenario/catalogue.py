@@ -40,6 +40,8 @@ class KnownImage(NamedTuple):
     other_variants: str = ""  # a word in the tag or the settings of a variant that has other folders
 
     folder: str = ""  # `{major}` stands for the major version
+    #: The folders within it that may have all the data. `[]`: it needs files in the folder itself. None: not known.
+    subfolders: Sequence[str] | None = None
     #: The folder that the image declares with VOLUME. It gets an anonymous volume, even inside another mount.
     volume: str = ""
     refused_mount: str = ""  # its entry script exits if this is a mount, while the data folder is `folder` and empty

@@ -190,7 +190,8 @@ def _data() -> Iterator[str]:
     yield (
         "For these images, only a mount that covers the data folder keeps the data. If the image declares a volume, "
         "Docker puts an anonymous volume there even if you mount a folder above it. Configuration files are not read, "
-        "so it is only a warning if one could name another of the service's mounts. Any other database is assumed to "
+        "so it is only a warning if one could name another of the service's mounts. So is a mount within the data "
+        "folder, unless the program is known to need files outside that mount. Any other database is assumed to "
         "keep its data on the volumes that it has, and the report lists it as not checked."
     )
     yield (

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from swarmsim.api.constraints import Constraint
 from swarmsim.api.records import dataclass
-from swarmsim.api.specs import ContainerSpec, Mount, is_within
+from swarmsim.api.specs import ContainerSpec, Mount
 from swarmsim.scenario.catalogue import Keeps
 from ..compose.findings import WorkloadRole
 from ..deployment.placement_check import constraints_of, tasks_per_node
@@ -223,8 +223,8 @@ def _may_be_configured(container: ContainerSpec, program: ProgramFolder) -> bool
     """Return whether a setting that is not in the catalogue may make another mount the program's data folder."""
     covering = mount_at(container.mounts, program.path)
     others = [m.target for m in data_mounts(container) if m is not covering and not _BACKUP.search(m.target)]
-    if covering is None and any(is_within(path, [program.path]) for path in others):
-        return True  # the mounts inside the folder may have all that matters
+    if covering is None and any(map(program.may_be_covered_by, others)):
+        return True
     if program.setting or not others:
         return False
     config_mounts = (m for m in container.mounts if m.target.endswith(CONFIG_FILES) or CONFIG_FOLDER.search(m.target))

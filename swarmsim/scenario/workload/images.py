@@ -9,7 +9,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from swarmsim.api.image_names import split_tag
 from swarmsim.api.specs import ContainerSpec, is_within
@@ -56,10 +56,16 @@ class ProgramFolder(NamedTuple):
     is_version_known: bool = True
     is_checked: bool = True  # False if its row in the catalogue has no source
     others: tuple[ProgramFolder, ...] = ()  # further folders that it needs as well
+    subfolders: tuple[str, ...] | None = None  # see `KnownImage`
 
     @property
     def all(self) -> tuple[ProgramFolder, ...]:
         return (self, *self.others)
+
+    def may_be_covered_by(self, path: str) -> bool:
+        """Return whether `path` is a part of the folder that may have all its data."""
+        is_inside = is_within(path, [self.path])
+        return is_inside and (self.subfolders is None or posixpath.relpath(path, self.path) in self.subfolders)
 
 
 class Version(NamedTuple):
@@ -109,7 +115,8 @@ def _all_rows(container: ContainerSpec) -> Sequence[KnownImage]:
         rows = [row._replace(program=row.program or "Its program", upgrade=stated.upgrade) for row in rows]
     if stated.data:
         folder, also = stated.data[0], [{"folder": path} for path in stated.data[1:]]
-        rows = [row._replace(folder=folder, also=also, sources=["x-sim"], other_variants="") for row in rows]
+        keys: dict[str, Any] = {"folder": folder, "subfolders": None, "also": also}
+        rows = [row._replace(**keys, sources=["x-sim"], other_variants="") for row in rows]
     return rows
 
 
@@ -191,7 +198,9 @@ def _folder_of(container: ContainerSpec, image: KnownImage, major: int) -> Progr
     keeps = Keeps.ALWAYS if container.behaviour.data else image.role
     first, *others = (ProgramFolder(posixpath.normpath(p), setting, node_name, image.volume, keeps) for p in paths)
     others += filter(None, (_folder_of(container, KnownImage(**keys), major) for keys in image.also))
-    return first._replace(others=tuple(others), is_checked=bool(image.sources or not image.repository))
+    subfolders = None if image.subfolders is None else tuple(image.subfolders)
+    is_checked = bool(image.sources or not image.repository)
+    return first._replace(others=tuple(others), is_checked=is_checked, subfolders=subfolders)
 
 
 def _given_paths(container: ContainerSpec, setting: str) -> list[str]:
