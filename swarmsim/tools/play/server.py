@@ -3,9 +3,17 @@
 The server listens only on the loopback address, and its URL contains a secret. It rejects requests from other sites'
 pages by checking the `Host` and `Origin` headers.
 
-Scripts can post the page's own JSON requests to `api` below that URL, such as
-`{"op": "act", "action": {"crash": "w1"}}`. They use a default run, which no tab shows. Each tab names its own run
-in the key `run`.
+Scripts can post the page's own JSON requests to `api` below that URL. They use a default run, which no tab shows. Each
+tab names its own run in the key `run`.
+
+    {"op": "act", "at": 5000000, "action": {"crash": "w1"}}   take an action, which is a timeline entry without `at`
+    {"op": "end", "at": 9000000, "entry": "crash"}            end the fault with this `entry` in `actions`
+    {"op": "undo", "index": 0}                                remove one of the `actions`
+    {"op": "advance", "to": 60000000}                         simulate further; it stops early if a lot happens
+    {"op": "save"}                                            return the scenario as `file`; it ends at `now`
+
+An answer has `ok` or an `error`, the run's time `now`, and its `actions`. Times are in microseconds. `at` defaults to
+`now`, and can be up to ten minutes later. Repeat `advance` until `now` reaches `to`, or `stopped` gives a reason.
 """
 
 from __future__ import annotations

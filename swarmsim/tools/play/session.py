@@ -50,6 +50,8 @@ from .viewer import MAX_ROWS, Answer, Request, Viewer, action_of, active_fault, 
 MINUTE: Micros = 60_000_000
 #: The minimum length of a run whose scenario has no duration.
 MIN_DURATION: Micros = 2 * MINUTE
+#: One request simulates at most this much further.
+MAX_ADVANCE: Micros = 10 * MINUTE
 #: `advance` works in `ADVANCE_SLICES` slices, and stops after the slice in which its new rows and events exceed
 #: `MAX_OUTPUT_PER_ADVANCE`.
 ADVANCE_SLICES, MAX_OUTPUT_PER_ADVANCE = 50, 3_000
@@ -308,7 +310,7 @@ class Session(Viewer):
     def op_advance(self, request: Request) -> None:
         simulation, size = self.simulation, self._output_size()
         start = simulation.now
-        duration = min(required(request, "to", int) - start, 10 * MINUTE)
+        duration = min(required(request, "to", int) - start, MAX_ADVANCE)
         if duration <= 0:
             return
         for part in range(1, ADVANCE_SLICES + 1):
@@ -339,16 +341,16 @@ class Session(Viewer):
         if at >= self.simulation.now and index is not None:
             self.end(index, at)
         elif at >= self.simulation.now:
-            self._end_now(label)
+            self._end_other(label, at)
         else:
             kept, has_dropped = self._rewind(at)
             actions = [taken._replace(ended=at) if i == index else taken for i, taken in enumerate(kept.user_actions)]
             ended_faults = (*kept.ended_faults, (at, label)) if index is None else kept.ended_faults
             self._switch(kept._replace(user_actions=tuple(actions), ended_faults=ended_faults), keep=has_dropped)
 
-    def _end_now(self, label: str) -> None:
+    def _end_other(self, label: str, at: Micros) -> None:
         """End a fault from the scenario's own timeline, or one that started in the current microsecond."""
-        ended = self._end_fault(label, self.simulation.now)
+        ended = self._end_fault(label, at)
         if any(taken.label == label for taken in self.user_actions):
             self.user_actions = [
                 taken._replace(ended=ended) if taken.label == label else taken for taken in self.user_actions
@@ -357,9 +359,14 @@ class Session(Viewer):
             self._ended_faults = (*self._ended_faults, (ended, label))
 
     def _time(self, request: Request) -> Micros:
-        """Return the request's `at`, limited to the time simulated so far. The default is now."""
+        """Return the request's `at`, or now. A page, which sends `since`, cannot act beyond what has been simulated."""
         now = self.simulation.now
-        return max(0, min(required(request, "at", int), now)) if "at" in request else now
+        at = max(0, required(request, "at", int)) if "at" in request else now
+        if "since" in request:
+            return min(at, now)
+        if at > now + MAX_ADVANCE:
+            raise SwarmsimError(f"`at` is more than {format_duration(MAX_ADVANCE)} ahead; send `advance` first")
+        return at
 
     def op_undo(self, request: Request) -> None:
         self.undo(required(request, "index", int))

@@ -306,3 +306,26 @@ def test_a_session_needs_no_server_packages() -> None:
 def test_raft_and_a_file_exclude_each_other(capsys: pytest.CaptureFixture[str]) -> None:
     assert app.main(["play", "worker-crash", "--raft", "--no-browser"]) == 2
     assert "leave out either --raft or the file" in capsys.readouterr().err
+
+
+def test_a_script_acts_at_a_later_time_that_it_names() -> None:
+    session = Session(swarmsim.Scenario(**EXAMPLE, timeline=[{"at": "2s", "partition": "w2"}]))
+
+    session.handle({"op": "act", "at": 100 * S, "action": {"crash": "w1"}})
+    session.handle({"op": "end", "at": 130 * S, "entry": "crash"})
+    answer = session.handle({"op": "end", "at": 140 * S, "entry": "partition"})
+
+    assert [action["at"] // MS for action in answer["actions"]] == [100_000, 130_000, 140_000]
+
+
+def test_a_script_cannot_act_more_than_ten_minutes_ahead() -> None:
+    answer = Session(swarmsim.Scenario(**EXAMPLE)).handle({"op": "act", "at": 601 * S, "action": {"crash": "w1"}})
+
+    assert (answer["ok"], answer["now"], answer["actions"]) == (False, 0, [])
+
+
+def test_a_page_cannot_act_beyond_the_simulated_time() -> None:
+    tab = Tab(Session(swarmsim.Scenario(**EXAMPLE)))
+    tab.advance(5 * S)
+
+    assert tab.do("act", at=100 * S, action={"crash": "w1"})["actions"][0]["at"] // MS == 5_000
