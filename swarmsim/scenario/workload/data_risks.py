@@ -299,6 +299,8 @@ def _other_files(folder: Folder, mount: Mount, path: str, old: DataLayout, new: 
     elif moved is None or moved.target == mount.target or (replacement and replacement.source):
         if replacement is None or replacement.options.get("declared_by") == "image":
             yield risk._replace(reason=f"{place} is no longer mounted", new=None)
+        elif replacement is not moved and label_of(replacement) == place and replacement.target != mount.target:
+            yield risk._replace(reason=f"{place} is no longer mounted at {mount.target}", new=None)
         elif replacement is not moved:
             yield risk._replace(reason=f"it mounts {label_of(replacement)} instead of {place}")
         elif not (old.program and new.program and _is_configured_with(replacement, folder, new)):
@@ -319,7 +321,8 @@ def _is_configured_with(moved: Mount, folder: Folder, new: DataLayout) -> bool:
     if folder.is_programs and new.program:
         return False  # its folder has been compared already
     if new.program and any(is_within(own.path, [moved.target]) for own in new.program.all):
-        return True
+        # It still looks for a part of its folder at the old path.
+        return not any(own.path != folder.path and is_within(folder.path, [own.path]) for own in new.program.all)
     return bool(re.search(rf"(?<![\w.-]){re.escape(moved.target)}(?![\w.-])", settings_of(new.container)))
 
 

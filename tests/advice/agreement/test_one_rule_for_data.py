@@ -102,6 +102,11 @@ CHANGES: dict[str, tuple[Any, ...]] = {
         pinned("wiki:1", "one:/data/db"),
         "no longer mounted",
     ),
+    "a part of the data folder": (
+        pinned("postgres:16", f"one:{PG}", f"one:{PG}/pg_wal"),
+        pinned("postgres:16", f"one:{PG}"),
+        "no longer mounted at",
+    ),
     "other host name": (
         pinned("rabbitmq:3", f"one:{MQ}", hostname="a"),
         pinned("rabbitmq:3", f"one:{MQ}", hostname="b"),
@@ -193,6 +198,10 @@ def loses_a_marker(new_file: str) -> bool:
     folders = [(mount.target, mount.target) for mount in old.spec.mounts]
     if old.program:
         folders = [pair for pair in folders if pair[0] != old.mount_of(old.data_folder)]
+        # A second mount of the database's volume can go, because its files stay in the mount around it.
+        own = new.mount_of(new.data_folder)
+        merged = {t for t, source in old.mounts.items() if new.mount_of(t) == own and source == new.mounts[own]}
+        folders = [pair for pair in folders if pair[0] not in merged]
         folders.append((old.data_folder, new.data_folder))
     paths = [(f"{written}/{name}", f"{read}/{name}") for written, read in folders for name in ("marker", "db/marker")]
     return any(old.file(written) != new.file(read) for written, read in paths)
