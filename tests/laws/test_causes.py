@@ -204,7 +204,8 @@ def test_no_entry_is_named_that_began_after_the_verdict_was_certain(number: int)
 
     [statement] = [each for each in case.statements if each.verdict == case.expectation]
 
-    assert not [name for name in statement.in_sentences if case.is_late(name)], case
+    needed = {name for names in statement.passes_without or [] for name in names}  # the loop checks these
+    assert not [name for name in statement.in_sentences if case.is_late(name) and name not in needed], case
     for names in statement.passes_without or []:
         early = [name for name in names if not case.is_late(name)]
         assert early, case

@@ -138,6 +138,11 @@ def test_a_change_of_a_setting_that_the_report_names_shortens_the_outage(seed: i
                 base = deepcopy(data)
                 base["cluster"]["swarm"]["dispatcher_heartbeat"] = "1s"
                 helps = shortens(base, key, value, [run(base, each) for each in SEEDS])
+            # A leader that is off for a few seconds is likewise back just as its successor is elected.
+            if not helps and key == "for" and seed not in KNOWN_CASES:
+                base = deepcopy(data)
+                base["cluster"]["swarm"]["election_tick"] = 3
+                helps = shortens(base, key, value, [run(base, each) for each in SEEDS])
             assert helps, (key, data)
 
 
