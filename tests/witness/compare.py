@@ -86,7 +86,7 @@ def answers_about(spec: Keys, result: swarmsim.Result, seen: Observed) -> list[A
     results = []
     result = result.as_if_tested()  # the witness does not ask whether an expectation was tested
     for expect, verdict in zip(spec["expect"], result.verdicts, strict=False):
-        results += _broken_promises(expect, verdict, seen)
+        results += _broken_promises(expect, verdict, spec, seen)
         if counting.rules_out_a_pass(expect, spec, seen):
             is_clean = verdict.state == PASS and not verdict.caveat
             results.append(Answer(f"{verdict.name} passes without a caveat", is_clean, False, verdict.seen, "counting"))
@@ -108,12 +108,13 @@ def answers_about(spec: Keys, result: swarmsim.Result, seen: Observed) -> list[A
     return results
 
 
-def _broken_promises(expect: Keys, verdict: Any, seen: Observed) -> list[Answer]:
+def _broken_promises(expect: Keys, verdict: Any, spec: Keys, seen: Observed) -> list[Answer]:
     results = []
     # An expectation on all services may pass with a caveat while a global service lacks a node.
     is_excused = verdict.caveat and expect.keys() & RECOVERY_FORMS and "service" not in expect
-    for state, is_impossible in ((PASS, promises.cannot_pass), (FAIL, promises.cannot_fail)):
-        if is_impossible(expect, seen) and not is_excused:
+    impossible = {PASS: promises.cannot_pass(expect, seen, spec["expect"]), FAIL: promises.cannot_fail(expect, seen)}
+    for state, is_impossible in impossible.items():
+        if is_impossible and not is_excused:
             question = f"{verdict.name} is {state}"
             results.append(Answer(question, verdict.state == state, False, verdict.seen, "promises"))
     return results

@@ -13,11 +13,12 @@ from .witness import censuses, longest_absence
 TIMING_KEYS = {"after", "from", "until"}
 
 
-def cannot_pass(expect: Keys, seen: Observed) -> bool:
+def cannot_pass(expect: Keys, seen: Observed, all_expectations: list[Keys]) -> bool:
     if "lost" in expect:
         return _sends_while_nothing_runs(expect["service"], seen)
     if "convergence" in expect:
-        return any(_lacks_a_container(name, seen) for name in _services({}, seen))
+        names = (name for name in _services({}, seen) if not _ends_with_accepted_pause(name, seen, all_expectations))
+        return any(_lacks_a_container(name, seen) for name in names)
     key = next((key for key in ("restored_within", "reachable_within") if key in expect), None)
     if key is None or "leader" in expect or expect.keys() & TIMING_KEYS:
         return False
@@ -37,6 +38,11 @@ def cannot_fail(expect: Keys, seen: Observed) -> bool:
 
 def _services(expect: Keys, seen: Observed) -> list[str]:
     return [expect["service"]] if "service" in expect else sorted(seen.at(seen.end).store.services.keys() - {"job"})
+
+
+def _ends_with_accepted_pause(service: str, seen: Observed, expectations: list[Keys]) -> bool:
+    is_expected = any((expect.get("service"), expect.get("update")) == (service, "paused") for expect in expectations)
+    return is_expected and seen.at(seen.end).store.services[service].update == "paused"
 
 
 def _clients(seen: Observed) -> list[tuple[int, int]]:

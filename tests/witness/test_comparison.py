@@ -41,7 +41,7 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
     "seed",
     [
         *(10026, 10075, 10556, 11001, 11703, 11851, 13202, 13331, 14035, 22083, 22181, 23681, 23947, 24023),
-        *(30021, 30137, 30565, 31299, 987, 77, 259, 329, 740, 812, 58, 896, 813, 984),
+        *(30021, 30137, 30565, 31299, 987, 77, 259, 329, 740, 812, 58, 896, 813, 984, 20824240),
     ],
     ids=[
         "a node returns without a route",
@@ -72,6 +72,7 @@ def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
         "the entry that hides the answer also names the node",
         "an update rolls back by itself after a rollback found no leader",
         "a run ends before the deadline, and only a later fault has caused an outage",
+        "an expected pause accepts the replicas that cannot start",
     ],
 )
 @pytest.mark.slow
