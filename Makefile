@@ -1,8 +1,8 @@
 # Each target creates .venv if it is missing, and reinstalls when the dependencies change.
 # macOS has GNU make 3.81, so use no newer syntax.
 
-IS_SUPPORTED := -c 'import sys; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1
-PYTHONS := python3 python3.11 python3.12 python3.13 python3.14 python3.15 python
+IS_SUPPORTED := -c 'import sys; sys.exit(sys.version_info < (3, 15))' >/dev/null 2>&1
+PYTHONS := python3 python3.15 python3.16 python
 PYTHON ?= $(shell for name in $(PYTHONS); do $$name $(IS_SUPPORTED) && echo $$name && exit; done; echo python3)
 PYTEST_ARGS ?= -n $(shell nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
 
@@ -55,7 +55,7 @@ help:
 	@echo 'make notebooks  build and execute notebooks/*.ipynb from their sources'
 	@echo 'make docs/images/page.png  take the screenshots of the viewer again (needs chromium)'
 	@echo 'make clean      remove what the above made'
-	@echo 'PYTHON=python3.12 chooses the interpreter of a new .venv'
+	@echo 'PYTHON=python3.15 chooses the interpreter of a new .venv'
 
 demo: $(VENV)/.installed
 	$(BIN)/swarmsim run scenarios/worker-crash.yaml --out out --html out/worker-crash.html
@@ -152,7 +152,7 @@ clean:
 
 check-python:
 	@$(PYTHON) $(IS_SUPPORTED) || { \
-		echo swarmsim needs Python 3.11 or newer, but $(PYTHON) is "$$($(PYTHON) -c \
+		echo swarmsim needs Python 3.15 or newer, but $(PYTHON) is "$$($(PYTHON) -c \
 			'import platform; print(platform.python_version())' 2>/dev/null || echo not available)."; \
 		echo 'Install a newer one, or give its path: make $(MAKECMDGOALS) PYTHON=/path/to/python3'; \
 		exit 2; } >&2

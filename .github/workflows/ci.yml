@@ -31,15 +31,18 @@ jobs:
           - >-
             tests tests --ignore tests/advice --ignore tests/cli --ignore tests/lab --ignore tests/analysis
             --ignore tests/tools
-    # .ci/run installs Chromium, the docker CLI and Node from Debian, but only as root. The runner's own user is not
+    # .ci/run installs Chromium and the docker CLI from Debian, but only as root. The runner's own user is not
     # root; the user of this container is. --init reaps the processes that the tests kill.
     container:
-      image: python:3.11-bookworm
+      image: python:3.15-bookworm
       options: --init --shm-size 1g
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: "26"
       - run: .ci/run ${{ matrix.part }}
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v4
@@ -61,12 +64,15 @@ jobs:
           - tests/witness tests/long_runs tests/real
           - tests --ignore tests/laws --ignore tests/witness --ignore tests/long_runs --ignore tests/real
     container:
-      image: python:3.11-bookworm
+      image: python:3.15-bookworm
       options: --init --shm-size 1g
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: "26"
       - run: .ci/run nightly ${{ matrix.folders }}
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v4
@@ -74,20 +80,6 @@ jobs:
           name: junit-nightly-${{ strategy.job-index }}
           path: build/junit.xml
           if-no-files-found: ignore
-
-  newest-python:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    container:
-      image: python:3.15
-      options: --init --shm-size 1g
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - run: make test
-      # The simulated clock of a user's program replaces private parts of `threading`, which any release may change.
-      - run: .venv/bin/python -m pytest tests/tools/scripts/test_waits.py
 
   portable:
     runs-on: ${{ matrix.system }}
@@ -102,7 +94,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version-file: .python-version
       - run: python -m pip install --constraint constraints.txt ".[play]" pytest hypothesis docker
       - run: python -m pytest tests/portable tests/smoke/test_main_paths.py
       - if: runner.os == 'macOS'

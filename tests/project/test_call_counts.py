@@ -50,7 +50,6 @@ def shrunk_failure() -> None:
     assert len(small["timeline"]) <= 1
 
 
-#: Counted with Python 3.11. Later versions make fewer calls, because they inline comprehensions.
 CALLS = {
     worker_crash: 68_632,
     stack_loses_its_leader: 137_050,
@@ -89,5 +88,5 @@ def test_function_calls_grow_by_at_most_three_percent(run: Callable[[], None], p
 
     assert calls > 0, "the profile has no function of swarmsim"
     assert calls <= CALLS[run] * (1 + TOLERANCE), f"{run.__name__}: {calls:_} calls"
-    if calls < CALLS[run] and pytestconfig.getoption("--rewrite") and sys.version_info[:2] == (3, 11):
+    if calls < CALLS[run] and pytestconfig.getoption("--rewrite"):
         record_count(run.__name__, calls)

@@ -52,22 +52,22 @@ def test_an_old_python_is_named_before_anything_is_created(target: str) -> None:
     done = make(target)
 
     assert done.returncode == 2
-    assert "needs Python 3.11 or newer, but python3 is 3.9.0" in done.stderr
+    assert "needs Python 3.15 or newer, but python3 is 3.9.0" in done.stderr
     assert set(Path().iterdir()) == before
 
 
 def test_a_chosen_python_is_not_replaced_by_another() -> None:
-    add_python("bin/python3", 12)
+    add_python("bin/python3", 15)
 
-    assert "python3.13 is not available" in make("demo", "PYTHON=python3.13").stderr
+    assert "python3.16 is not available" in make("demo", "PYTHON=python3.16").stderr
 
 
 @pytest.mark.parametrize("left_over", ["nothing", "old Python", "removed Python"])
 def test_the_environment_gets_a_supported_python(left_over: str) -> None:
     add_python("bin/python3", 9)
-    supported = add_python("bin/python3.12", 12)
+    supported = add_python("bin/python3.15", 15)
     if left_over != "nothing":
-        add_python(".venv/bin/python", 10)
+        add_python(".venv/bin/python", 14)
         Path(".venv/.installed").touch()
     if left_over == "removed Python":
         Path(".venv/bin/python").unlink()
@@ -81,7 +81,7 @@ def test_the_environment_gets_a_supported_python(left_over: str) -> None:
 
 def test_a_working_environment_is_kept() -> None:
     add_python("bin/python3", 9)
-    add_python(".venv/bin/python", 11)
+    add_python(".venv/bin/python", 15)
     Path(".venv/mine").touch()
 
     assert make(".venv/.installed").returncode == 0
@@ -89,7 +89,7 @@ def test_a_working_environment_is_kept() -> None:
 
 
 def test_an_unfinished_environment_is_removed() -> None:
-    add_python("bin/python3", 11, venv_code=1)
+    add_python("bin/python3", 15, venv_code=1)
 
     assert make("demo").returncode == 2
     assert not Path(".venv").exists()

@@ -41,8 +41,8 @@ PYODIDE_FILES = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "pyodide-
 PLATFORM = ("--python-version", "3.14", "--platform", "pyemscripten_2026_0_wasm32")
 #: The same versions as in constraints.txt. The site draws no figures and has no command line.
 PACKAGES = (
-    "annotated-types==0.8.0",
-    "networkx==3.6.1",
+    "annotated-types==0.9.0",
+    "networkx==3.7",
     "pydantic==2.14.4",
     "pydantic_core==2.50.5",
     "ruamel.yaml==0.19.1",
@@ -139,7 +139,7 @@ def _survive_page() -> str:
 def _build_runtime(work: Path, lessons: Mapping[str, str], report: Callable[[str], None]) -> Files:
     npm, node = shutil.which("npm"), shutil.which("node")
     if npm is None or node is None:
-        advice = "install Node.js 20 or newer"
+        advice = "install Node.js 26 or newer"
         raise SwarmsimError(f"building a site needs Node.js and npm, to fetch and run Pyodide; {advice}")
     report(f"fetching Pyodide {PYODIDE} with npm")
     pyodide = _fetch_pyodide(work)
