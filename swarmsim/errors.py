@@ -209,7 +209,7 @@ class ComponentError(InputError):
             file = display_path(inspect.getsourcefile(definition) or "")
             _, line = inspect.getsourcelines(definition)
             return cls(Problem(file, line, text))
-        except (OSError, TypeError):  # defined at an interactive prompt
+        except OSError, TypeError:  # defined at an interactive prompt
             return cls(Problem(getattr(definition, "__qualname__", repr(definition)), 0, text))
 
 

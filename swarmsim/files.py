@@ -88,7 +88,7 @@ def read_bytes(path: str | os.PathLike[str], limit: int = MAX_REPORT_BYTES) -> b
     return data
 
 
-def limited_lines(stream: IO[AnyStr]) -> Iterator[AnyStr]:
+def limited_lines[AnyStr: (bytes, str)](stream: IO[AnyStr]) -> Iterator[AnyStr]:
     """Yield the lines of an open file. Raise `OSError` for a line that is too long, or for endless empty lines."""
     number = last_with_text = 0
     while line := stream.readline(MAX_LINE_LENGTH + 1):

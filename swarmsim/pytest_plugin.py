@@ -320,7 +320,7 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 
 
 @pytest.hookimpl(hookwrapper=True)  # the newer `wrapper` would stop every pytest run with pluggy 1.0
-def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any]:
     """Add to the report of a failed `docker_swarm` test what happened in the swarm, and how to replay it."""
     if call.excinfo is not None:
         _hide_own_frames(call.excinfo)

@@ -148,7 +148,7 @@ def _is_misspelling(word: str, name: str) -> bool:
     if sorted(word) == sorted(name) or word.removeprefix(name) in ("s", "es", "ed", "ing"):
         return True
     if word.count("_") == name.count("_") > 0:  # `remove_task` is not `remove_stack`
-        return all(map(_is_misspelling, word.split("_"), name.split("_")))
+        return all(map(_is_misspelling, word.split("_"), name.split("_"), strict=False))
     allowed = 1 if len(name) < 8 else 2
     if len(set(word) - set(name)) > allowed:  # saves the slow comparison
         return False

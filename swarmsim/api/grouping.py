@@ -6,18 +6,14 @@ The groups are in the order of their first items, and each group keeps the order
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TypeVar
-
-K = TypeVar("K")
-T = TypeVar("T")
 
 
-def group_by(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
+def group_by[T, K](items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
     """Return the items that have each key."""
     return group_pairs((key(item), item) for item in items)
 
 
-def group_pairs(pairs: Iterable[tuple[K, T]]) -> dict[K, list[T]]:
+def group_pairs[K, T](pairs: Iterable[tuple[K, T]]) -> dict[K, list[T]]:
     """Return the values that are paired with each key."""
     groups: dict[K, list[T]] = {}
     for key, value in pairs:

@@ -7,9 +7,6 @@ from collections.abc import Iterable
 from functools import lru_cache
 from operator import attrgetter
 from random import Random
-from typing import TypeVar
-
-T = TypeVar("T")
 
 _DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz"
 _PAIRS = [high + low for high in _DIGITS for low in _DIGITS]
@@ -35,6 +32,6 @@ def _base36(n: int) -> str:
     return _DIGITS[n] + text
 
 
-def by_id(objects: Iterable[T]) -> list[T]:
+def by_id[T](objects: Iterable[T]) -> list[T]:
     """Sort objects as SwarmKit's store lists them: by their random ids, not by their age."""
     return sorted(objects, key=attrgetter("id"))

@@ -446,7 +446,7 @@ class ServiceSpec(Spec):
         """The ports that the service asks for. The allocated ones are in `Service.endpoint`."""
         return self.endpoint.ports if self.endpoint is not None else ()
 
-    def with_container(self, **changes: Any) -> "ServiceSpec":
+    def with_container(self, **changes: Any) -> ServiceSpec:
         """Return a copy with these changes to the container, as in `spec.with_container(image="nginx:1.28")`."""
         return self.evolve(task=self.task.evolve(container=self.task.container.evolve(**changes)))
 

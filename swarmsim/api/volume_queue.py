@@ -61,7 +61,7 @@ class VolumeWork(VolumeQueue):
     volume, and when the timer `TIMER` fires.
     """
 
-    def __init__(self, handle: Callable[[str, Any], Generator[Any, Any, None]]) -> None:
+    def __init__(self, handle: Callable[[str, Any], Generator[Any, Any]]) -> None:
         super().__init__()
         self._handle = handle
         self._working = False
@@ -71,7 +71,7 @@ class VolumeWork(VolumeQueue):
         if due is not None and due <= out.now and not self._working:
             out.start(self._work(out))
 
-    def _work(self, out: VolumeOutbox) -> Generator[Any, Any, None]:
+    def _work(self, out: VolumeOutbox) -> Generator[Any, Any]:
         self._working = True
         while (due := self.pop(out.now)) is not None:
             id, attempt = due

@@ -288,6 +288,6 @@ def _user_file(cls: type) -> str:
     """Return the class's source file, or "" if the class is part of swarmsim or was typed at a prompt."""
     try:
         file = inspect.getfile(cls)
-    except (OSError, TypeError):
+    except OSError, TypeError:
         return ""
     return "" if file.startswith(SOURCE_PREFIX) else file

@@ -33,7 +33,7 @@ COMPACT_NOW = "compact"
 LATENCY = (10 * MILLISECOND, 15 * MILLISECOND)
 POLL_INTERVAL = 50 * MILLISECOND
 
-Process = Generator[Any, Any, None]
+Process = Generator[Any, Any]
 
 
 class LabCluster:

@@ -152,7 +152,7 @@ def _copy_setting(key: str, value: Any) -> Any:
         raise SwarmsimError(f"`{key}` needs a value, not a function; call it, as in {value.__name__}()")
     try:
         return deepcopy(plain_value(value))
-    except (TypeError, RecursionError):  # an iterator, or an object of the running simulation
+    except TypeError, RecursionError:  # an iterator, or an object of the running simulation
         raise SwarmsimError(f"`{key}` takes only plain values, such as names, numbers and lists of them") from None
 
 

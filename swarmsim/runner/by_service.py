@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
-class ByService(dict[str, T]):
+class ByService[T](dict[str, T]):
     """A dict by the services' full names, such as `shop_web`. A lookup also takes an unambiguous short name."""
 
     def __init__(self, values: Mapping[str, T], aliases: Mapping[str, str] | None = None) -> None:

@@ -5,16 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial, update_wrapper, wraps
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from swarmsim.api.values import format_duration, parse_duration, read_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.language.vocabulary import VERBS
 
-Method = TypeVar("Method", bound=Callable[..., Any])
 
-
-def calls_do(declared: Method) -> Method:
+def calls_do[Method: Callable[..., Any]](declared: Method) -> Method:
     """Implement a verb's method with `Cluster.do`. Python does not check its keywords, because the model does."""
     verb, code = declared.__name__, declared.__code__
     positional = code.co_varnames[1 : code.co_argcount]
@@ -47,7 +45,7 @@ def _rounded(duration: object) -> object:
     return duration
 
 
-def must_be_called(method: Method) -> Method:
+def must_be_called[Method: Callable[..., Any]](method: Method) -> Method:
     """Make a method refuse comparisons like `swarm.leader != "m1"`, which would always hold."""
     return cast(Method, update_wrapper(_UncomparableMethod(method), method))
 

@@ -42,7 +42,7 @@ class Pause:
         self._over = simpy.Event(self.env)
         self._objects_before: dict[str, Any] = {}
 
-    def run(self, nodes: tuple[str, ...], length: Micros) -> Generator[simpy.Event, Any, None]:
+    def run(self, nodes: tuple[str, ...], length: Micros) -> Generator[simpy.Event, Any]:
         """Pause for an interruption of these nodes that begins now."""
         self.since, self._objects_before = self.env.now, self.cluster.store_recorder.objects()
         trace = self.cluster.trace
@@ -58,12 +58,12 @@ class Pause:
             trace.amend(client.seq, client.event._replace(until=client.event.until + self.until - self.since))
         self._over.succeed()
 
-    def run_between(self, since: Micros, until: Micros) -> Generator[simpy.Event, Any, None]:
+    def run_between(self, since: Micros, until: Micros) -> Generator[simpy.Event, Any]:
         """Pause while the user's program recovers from its interruption."""
         yield self.env.timeout(since - self.env.now)
         yield from self.run((), until - since)
 
-    def keep_orchestrators_away(self, until: simpy.Event) -> Generator[simpy.Event, Any, None]:
+    def keep_orchestrators_away(self, until: simpy.Event) -> Generator[simpy.Event, Any]:
         """Let no leader start the user's orchestrators before that event."""
         withheld = self.cluster.withheld_orchestrators
         withheld.update(custom_orchestrators(self.cluster.spec.differences))

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from swarmsim.trace.recorder import Trace
     from swarmsim.world.cluster import Cluster
 
-ProcessBody = Generator[simpy.Event, Any, None]
+ProcessBody = Generator[simpy.Event, Any]
 
 # Priorities within a microsecond, lowest first; SimPy's own are 0 and 1. Entries that wait for an anchor wake first.
 ANCHOR_PRIORITY, END_PRIORITY, BEGIN_PRIORITY = -3_000_000, -2_000_000, -1_000_000

@@ -40,7 +40,7 @@ if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
     from swarmsim.world.cluster import Cluster
 
-Waiting = Generator[simpy.Event, Any, None]
+Waiting = Generator[simpy.Event, Any]
 StoreChange = Callable[[Transaction], Any]
 
 _ORCHESTRATORS = ("orchestrator", "global_orchestrator")

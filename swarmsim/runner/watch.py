@@ -172,7 +172,7 @@ class RunWatcher:
         return converged or self.convergence.awaits_only_running_jobs
 
     # -- the end of a run without duration --
-    def _end_when_decided(self) -> Generator[simpy.Event, Any, None]:
+    def _end_when_decided(self) -> Generator[simpy.Event, Any]:
         """End the run when all is decided or convergence is overdue, unless an expectation or work needs more time.
 
         An `extend` that returns True has postponed both of these times, so the next pass of the loop sleeps.

@@ -4,7 +4,7 @@
 from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from importlib import import_module
-from typing import Annotated, Any, ClassVar, TypeVar
+from typing import Annotated, Any, ClassVar
 
 from pydantic import BaseModel, ConfigDict, WithJsonSchema
 
@@ -68,15 +68,12 @@ class Action(BaseModel):
         """True for `heal: all`, which is more than a selection of all nodes."""
         return False
 
-    def can_end(self, action: "Action") -> bool:
+    def can_end(self, action: Action) -> bool:
         """Return whether this entry ends a fault of that kind, if it has no `for` and the nodes match."""
         return False
 
 
-A = TypeVar("A", bound=Action)
-
-
-class ActionTable(Mapping[str, type[A]]):
+class ActionTable[A: Action](Mapping[str, type[A]]):
     """A package's actions by verb. Each is imported on first use, because pydantic is slow to define a class."""
 
     def __init__(self, package: str, paths: Mapping[str, str]) -> None:

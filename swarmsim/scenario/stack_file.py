@@ -102,7 +102,7 @@ def _read_stack(file: str, files: Sequence[str], name: str, env: Mapping[str, An
         check_stack_name(name)
         variables = {key: plain_text(value) for key, value in env.items()}
         return load_stack(files, name=name, env=variables, stand_in=stand_in, file=file, edits=edits)
-    except (ScenarioError, ValueError):
+    except ScenarioError, ValueError:
         return None
 
 

@@ -23,7 +23,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from functools import cache
-from typing import Any, NamedTuple, TypeVar, cast
+from typing import Any, NamedTuple, cast
 
 from swarmsim.api.objects import Service, Task
 from swarmsim.machine import Handler, Micros, Outbox
@@ -47,8 +47,6 @@ from .manager.scheduler.spread import REASON_SPREAD, Spread
 from .raft.ablation import RULES as RAFT_RULES
 from .raft.ablation import Difference as RaftDifference
 from .raft.raft import RawNode
-
-T = TypeVar("T")
 
 #: A difference from SwarmKit: the name of a disabled rule, or the class of a user's component.
 Difference = str | type
@@ -310,7 +308,7 @@ def replaced_class(override: type) -> type | None:
     return next((base for base in override.__mro__ if base in REPLACEABLE), None)
 
 
-def without(kind: T, differences: Iterable[Difference]) -> T:
+def without[T](kind: T, differences: Iterable[Difference]) -> T:
     """Return a subclass of `kind` with the differences applied to it and its parts, or `kind` if none applies."""
     return cast(T, _without(cast(type, kind), tuple(dict.fromkeys(differences))))
 

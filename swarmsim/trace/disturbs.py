@@ -46,5 +46,5 @@ class Effect(StrEnum):
     BLOCKS_KILLS = "unkillable"  # stopping a container takes longer
 
     @classmethod
-    def _missing_(cls, value: object) -> "Effect":
+    def _missing_(cls, value: object) -> Effect:
         return cls.OTHER

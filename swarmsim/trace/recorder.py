@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from enum import IntEnum
 from itertools import chain, islice
 from json.encoder import encode_basestring_ascii
-from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, get_type_hints, overload
+from typing import Any, NamedTuple, get_type_hints, overload
 
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
@@ -24,24 +24,17 @@ from swarmsim.text import suggest
 from . import events as catalogue
 from .application import Application
 
-if TYPE_CHECKING:
-    import typing_extensions  # type checkers include it; `typing.TypeVar` has no `default` before Python 3.13
-
-    EventT_co = typing_extensions.TypeVar("EventT_co", covariant=True, default=Any)
-else:
-    EventT_co = TypeVar("EventT_co", covariant=True)
-
 #: Lines are hashed in chunks, because the whole trace as one string would be the largest object in a long run.
 DIGEST_CHUNK_LINES = 1_000
 
 
-class Recorded(NamedTuple, Generic[EventT_co]):
+class Recorded[E = Any](NamedTuple):
     """An event with its sequence number, time and cause. `at` is in microseconds since the swarm was ready."""
 
     seq: int
     at: Micros
     cause: int
-    event: EventT_co
+    event: E
 
 
 def to_json_value(value: Any) -> Any:
@@ -204,7 +197,7 @@ class Trace:
         return any(self.of(catalogue.SwarmReady)) and not any(self.of(*swarm_events))
 
     @overload
-    def of(self, kind: type[EventT_co], /) -> Iterator[Recorded[EventT_co]]: ...
+    def of[E](self, kind: type[E], /) -> Iterator[Recorded[E]]: ...
 
     @overload
     def of(self, *kinds: type | str) -> Iterator[Recorded]: ...

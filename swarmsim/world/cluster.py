@@ -385,7 +385,7 @@ class Cluster:
             availability = Availability.ACTIVE if node.was_member else self._host_spec(name).availability
         node.join(JoinOptions(token, remote, availability), cause)
 
-    def leave(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any, None]:
+    def leave(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any]:
         """Make a node leave the swarm, and wait until it has (daemon/cluster/swarm.go `Leave`).
 
         Other nodes see only that their connections are reset. The agent and manager stop within milliseconds, and the
@@ -398,18 +398,18 @@ class Cluster:
         node.end_leaving(seq)
         self.trace.record(DiskWiped(name, SWARM_STATE), self.env.now, seq)
 
-    def await_engine(self, name: str) -> Generator[simpy.Event, Any, None]:
+    def await_engine(self, name: str) -> Generator[simpy.Event, Any]:
         """Wait until the engine has started and no command is stopping its node (daemon/cluster `controlMutex`)."""
         yield from self.await_start(name)
         while name in self._node_stops and not self._node_stops[name].processed:
             yield self._node_stops[name]
 
-    def await_start(self, name: str) -> Generator[simpy.Event, Any, None]:
+    def await_start(self, name: str) -> Generator[simpy.Event, Any]:
         """Wait while the engine starts. It opens its socket first, so commands block instead of failing."""
         if name and (starting := self.hosts[name].starting) is not None:
             yield starting
 
-    def _stop_node(self, name: str, cause: int) -> Generator[simpy.Event, Any, None]:
+    def _stop_node(self, name: str, cause: int) -> Generator[simpy.Event, Any]:
         """Reset all connections to a node and wait for it to stop."""
         self.hosts[name].serves = False
         self.network.record_silence(name, cause)
@@ -420,7 +420,7 @@ class Cluster:
         if not self.hosts[name].up:  # it crashed, so its swarm state is still on its disk
             raise ApiError("Unavailable", "error during connect: the engine went away")
 
-    def force_new_cluster(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any, None]:
+    def force_new_cluster(self, name: str, cause: int = 0) -> Generator[simpy.Event, Any]:
         """Restart a manager as the only member of its Raft group (`docker swarm init --force-new-cluster`)."""
         node = self.nodes[name]
         node.manager.on_new_cluster = partial(self.follow_new_cluster, name)

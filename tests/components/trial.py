@@ -34,7 +34,7 @@ from swarmsim.components import (
 
 SECOND = 1_000_000
 
-Work = Generator[Any, Any, None]
+Work = Generator[Any, Any]
 
 
 def least_loaded(task: Task, nodes: Sequence[NodeInfo]) -> NodeInfo | None:

@@ -400,7 +400,7 @@ def is_running(pid: int) -> bool:
         try:
             if Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2].startswith("Z"):
                 return False
-        except (FileNotFoundError, ProcessLookupError):
+        except FileNotFoundError, ProcessLookupError:
             return False
         time.sleep(0.02)
     return True

@@ -116,7 +116,7 @@ def test_reachability_equals_the_answer_of_the_api(seed: int) -> None:
     swarm = swarmsim.Cluster(scenario=swarmsim.Scenario(**ordinary_case(seed, expect=expect)), gossip=False)
     cluster, answers = swarm.simulation.cluster, {}
 
-    def ask(at: float, leader: str) -> Generator[Any, Any, None]:
+    def ask(at: float, leader: str) -> Generator[Any, Any]:
         try:
             managers = yield from cluster.send(leader, ListManagers(), 1_000, 0)
         except swarmsim.errors.ApiError:

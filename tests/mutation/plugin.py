@@ -10,13 +10,11 @@ import time
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
 from itertools import pairwise
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 
 from .mistakes import Mistake, Probe, SourceFile
-
-T = TypeVar("T")
 
 #: A test that needs this many more seconds of CPU time with a mistake has found an endless loop.
 ENDLESS_SECONDS = 6
@@ -121,7 +119,7 @@ def _may_compare_digests(test: pytest.Item) -> bool:
     return "golden" in test.fixturenames or any("digest" in name.lower() for name in (code.co_name, *code.co_names))
 
 
-def _in_child(function: Callable[[], T]) -> T:
+def _in_child[T](function: Callable[[], T]) -> T:
     """Call the function in a forked process without output. Raise `TimeoutError` if its timer ends that process."""
     reader, writer = multiprocessing.Pipe(duplex=False)
 

@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TypeVar
-
 from swarmsim.scenario import faults, steps
 from swarmsim.trace.earlier_fields import EARLIER_FIELDS
 from swarmsim.trace.events import FaultEnded, FaultStarted, StepSent
 
-Event = TypeVar("Event", StepSent, FaultStarted, FaultEnded)
 
-
-def completed(event: Event, *fields: str) -> Event:
+def completed[Event: (StepSent, FaultStarted, FaultEnded)](event: Event, *fields: str) -> Event:
     """Derive these fields from the event's verb and text."""
     for field in fields:
         event = event._replace(**{field: EARLIER_FIELDS[type(event)][field](event)})

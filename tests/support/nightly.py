@@ -18,11 +18,8 @@ import math
 import os
 import shlex
 from collections.abc import Collection, Container, Sequence
-from typing import TypeVar
 
 import pytest
-
-T = TypeVar("T")
 
 MAX_SHORT = 20
 #: The number of nights that cover a fixed list.
@@ -42,12 +39,12 @@ def sample(count: int, cases: Collection[object], *, keep_whole: bool = False) -
     return _marked_except(evenly_spaced(count, range(len(cases))), cases, keep_whole)
 
 
-def evenly_spaced(count: int, cases: Sequence[T]) -> list[T]:
+def evenly_spaced[T](count: int, cases: Sequence[T]) -> list[T]:
     """Return only the sample, for a test that judges its cases together."""
     return [cases[step * len(cases) // count] for step in range(count)]
 
 
-def size(usual: T, nightly: T) -> T:
+def size[T](usual: T, nightly: T) -> T:
     """Return the size of a search, which is larger in `make nightly`."""
     return nightly if os.environ.get("SWARMSIM_NIGHTLY") == "1" else usual
 

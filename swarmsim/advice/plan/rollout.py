@@ -254,7 +254,7 @@ def _scenario(setup: Setup, at: str, refusals: list[Refusal]) -> Scenario:
     )
     entry = replace(scenario.timeline[0], verb="deploy", action=step, targets={"deploy": setup.new.name})
     services = {spec.name: spec for spec in running.services}
-    clients = map(_client_entry, scenario.timeline[1:], setup.requests)
+    clients = map(_client_entry, scenario.timeline[1:], setup.requests, strict=False)
     entries = [entry, *clients, *scenario.timeline[len(timeline) :]]
     return scenario.copy_with(hosts=hosts, stack=stack, services=services, timeline=entries, now=setup.now or None)
 

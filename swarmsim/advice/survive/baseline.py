@@ -217,7 +217,7 @@ def read_baseline(path: str) -> Baseline | None:
         raise InputError(f"{path}:{error.line}: {error}, or name another file") from None
     except json.JSONDecodeError as error:
         problem = f"{path}:{error.lineno}: invalid JSON: {error.msg}"
-    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+    except ValueError, LookupError, TypeError, AttributeError, RecursionError:
         problem = f"{path}: is not a baseline of survive"
     raise InputError(f"{problem}; name a file that `survive --baseline` or `survive --json` wrote, or a new one")
 

@@ -16,7 +16,7 @@ import threading
 import warnings
 from collections import Counter
 from collections.abc import Callable, Iterable
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from swarmsim.runner.description import may_lose_routes, observes_gossip
 from swarmsim.runner.gc_tuning import infrequent_gc
@@ -25,8 +25,6 @@ from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureCase
 from .early_stop import EarlyStop
-
-T = TypeVar("T")
 
 #: The most deployments that the workers share, which limits memory: the three default seeds, with and without gossip.
 MAX_SHARED = 6
@@ -67,7 +65,7 @@ class CachedDeployment:
         for start in common[:MAX_SHARED]:
             self._shared[start] = self._simulate(start)
 
-    def run_forked(self, failing: Scenario, seed: int, judge: Callable[[Result], T]) -> T | None:
+    def run_forked[T](self, failing: Scenario, seed: int, judge: Callable[[Result], T]) -> T | None:
         """Run `failing`, the stack plus a failure, in a fork. Return `judge(result)`, or None if no fork worked."""
         start = self._start_of(failing, seed)
         deployed = None if start is None else self._deployed(start)
@@ -114,7 +112,7 @@ def _can_fork() -> bool:
     return sys.platform == "linux" and hasattr(os, "fork") and threading.active_count() <= 2
 
 
-def _call_in_fork(work: Callable[[], T]) -> T | None:
+def _call_in_fork[T](work: Callable[[], T]) -> T | None:
     """Call `work` in a forked child. Return None on any failure, so that the caller repeats the work unforked."""
     read_fd, write_fd = os.pipe()
     with open(read_fd, "rb") as reader, open(write_fd, "wb") as writer:

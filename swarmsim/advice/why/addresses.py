@@ -85,7 +85,7 @@ def _reported_free(status: Any) -> int | None:
     """Return the number of free addresses from `Status`, which the Engine API has from version 1.52."""
     try:
         return sum(int(subnet["DynamicIPsAvailable"]) for subnet in status["IPAM"]["Subnets"].values())
-    except (TypeError, KeyError, ValueError, AttributeError):
+    except TypeError, KeyError, ValueError, AttributeError:
         return None
 
 

@@ -53,7 +53,7 @@ from bisect import bisect_right
 from collections import Counter
 from collections.abc import Callable, Hashable
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol
 
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
@@ -87,11 +87,8 @@ if TYPE_CHECKING:
     from .stages import StageAction
     from .tasks_by_node import NodeTasks
 
-T = TypeVar("T")
 #: The start and end of timeline entries. A chain of causes is not followed beyond these events.
 _ENTRY_EVENTS = (events.FaultStarted, events.FaultEnded, events.StepSent, events.ComponentCommand)
-
-Views = TypeVar("Views", NodeViews, ProposedValues)
 
 
 class History:
@@ -217,7 +214,7 @@ class History:
     def proposed_values(self) -> ProposedValues:
         return self._following(ProposedValues())
 
-    def _following(self, views: Views) -> Views:
+    def _following[Views: (NodeViews, ProposedValues)](self, views: Views) -> Views:
         for recorded in self.trace.of(*views.handlers):
             views.handlers[type(recorded.event)](recorded)
         for kind, handler in views.handlers.items():  # follow a live run
@@ -242,7 +239,7 @@ class History:
         self._replicas.catch_up()
         return self._replicas
 
-    def derived(self, compute: Callable[..., T], *arguments: Hashable) -> T:
+    def derived[T](self, compute: Callable[..., T], *arguments: Hashable) -> T:
         """Return `compute(self, *arguments)`, which is computed again only if a live run has gone on."""
         if self._derived_seq != self.seq:
             self._derived, self._derived_seq = {}, self.seq

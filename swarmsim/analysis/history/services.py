@@ -20,7 +20,6 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from heapq import heappop, heappush
 from typing import NamedTuple
 
-from swarmsim.api import task_state
 from swarmsim.api.states import UPDATE_IN_PROGRESS, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
@@ -221,14 +220,14 @@ class ServiceHistory:
                 if count is None:
                     count = self.tasks_in[state] = StepFunction(0)
                 count.put(at, count.now + change)
-                if state is task_state.RUNNING:
+                if state is TaskState.RUNNING:
                     self.listed.put(at, count.now)
-        if now is task_state.COMPLETE and e.iteration is not None and self.event is not None:
+        if now is TaskState.COMPLETE and e.iteration is not None and self.event is not None:
             if e.iteration == self.event.iteration:
                 self.completed.put(at, self.completed.now + 1)
 
     def _track_pending(self, at: Micros, e: events.TaskChanged) -> None:
-        is_pending = e.now < task_state.ASSIGNED and should_run(e)
+        is_pending = e.now < TaskState.ASSIGNED and should_run(e)
         if e.task in self._waiting:
             since, error = self._waiting[e.task]
             if is_pending and error == e.error:
@@ -264,7 +263,7 @@ def required_replicas(levels: Sequence[ReplicaLevel]) -> Iterator[tuple[ReplicaL
 
 def should_run(e: events.TaskChanged | None) -> bool:
     """Return whether the task is in the store with a desired state before SHUTDOWN."""
-    return e is not None and e.action != "REMOVE" and e.desired < task_state.SHUTDOWN
+    return e is not None and e.action != "REMOVE" and e.desired < TaskState.SHUTDOWN
 
 
 class ServiceHistories:
@@ -383,7 +382,7 @@ class ServiceHistories:
     def _on_task_changed(self, recorded: Recorded) -> None:
         """Remember tasks that should stop. Even if such a task becomes healthy, it is not added to load balancers."""
         e: events.TaskChanged = recorded.event
-        if e.desired >= task_state.SHUTDOWN:
+        if e.desired >= TaskState.SHUTDOWN:
             self._shut_down.add(e.task)
 
     def _on_endpoint_learned(self, recorded: Recorded) -> None:

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any, Generic, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from swarmsim.api.values import Micros
 
-T = TypeVar("T")
 #: The end of a period that is not over when the run ends.
 FOREVER: Micros = 1 << 62
 
@@ -58,7 +57,7 @@ def period_at(periods: Sequence[Period], at: Micros) -> Period | None:
     return periods[count - 1] if count and at < periods[count - 1].until else None
 
 
-class StepFunction(Generic[T]):
+class StepFunction[T]:
     """A piecewise constant value from 0 s on. Of several changes in one microsecond, only the last is kept."""
 
     __slots__ = ("times", "values")

@@ -13,7 +13,7 @@ from collections import defaultdict
 from enum import IntEnum
 from functools import cache
 
-from swarmsim.api import task_state
+from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import (
     AssignmentsSent,
@@ -109,9 +109,9 @@ class _Reader:
             self._untold[e.node].append(e.task)
         # Count only changes of state. For a task's first event, the previous state is `was`.
         if e.now is not (before.now if before is not None else e.was):
-            if e.now in (task_state.FAILED, task_state.REJECTED):
+            if e.now in (TaskState.FAILED, TaskState.REJECTED):
                 self.nodes[e.node].failed.append(recorded.at)
-            elif e.now is task_state.COMPLETE:
+            elif e.now is TaskState.COMPLETE:
                 self.nodes[e.node].completed.append(recorded.at)
         self._recount(recorded.at, e.task)
 
@@ -161,8 +161,8 @@ def classify_task(
         return container_node, TaskActivity.STARTING if awaiting_health else TaskActivity.RUNNING
     if task is None or task.action == "REMOVE":
         return None
-    if task.now is task_state.RUNNING:
+    if task.now is TaskState.RUNNING:
         return task.node, TaskActivity.STALE
-    if not should_run(task) or task.now > task_state.RUNNING:
+    if not should_run(task) or task.now > TaskState.RUNNING:
         return None
-    return (NO_NODE, TaskActivity.WAITING) if task.now < task_state.ASSIGNED else (task.node, TaskActivity.STARTING)
+    return (NO_NODE, TaskActivity.WAITING) if task.now < TaskState.ASSIGNED else (task.node, TaskActivity.STARTING)

@@ -7,7 +7,6 @@ from dataclasses import replace
 from functools import cached_property, partial
 from itertools import takewhile
 from operator import attrgetter, gt
-from typing import TypeVar
 
 from swarmsim.api.grouping import group_by
 from swarmsim.api.objects import Node, Service, Task
@@ -50,8 +49,6 @@ TRANSITION_TIME: Micros = 10_000_000
 #: A swarm that has a leader and is undisturbed for this long has had time to fix whatever it can.
 RECOVERY_TIME: Micros = 90_000_000
 
-Listener = TypeVar("Listener", FailedAttempts, ActiveFaults)
-
 
 class RunSnapshot:
     """The state at the end of a run or, given `before` and the `store` of that time, just before that event."""
@@ -82,7 +79,7 @@ class RunSnapshot:
     def faults(self) -> ActiveFaults:
         return self._replay(ActiveFaults())
 
-    def _replay(self, listener: Listener) -> Listener:
+    def _replay[Listener: (FailedAttempts, ActiveFaults)](self, listener: Listener) -> Listener:
         for recorded in self.events(*listener.handlers):
             listener.handlers[type(recorded.event)](recorded)
         return listener

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from math import inf
-from typing import TypeVar
 
 from matplotlib.axes import Axes
 from matplotlib.patches import PathPatch
@@ -28,7 +27,6 @@ from .names import short_names
 from .style import ORANGE, PALE, SOFT, LegendKey, Props, draw_header, set_up_rows, wrap_text
 from .time_axis import draw_time_axis, plot_end
 
-S = TypeVar("S", bound=Subject)
 Bar = list[tuple[float, float]]  # its corners
 
 UP = LegendKey("up", "#A6DDCB", edge="none")
@@ -122,7 +120,7 @@ def node_status(history: History, axes: Axes, end: float, labels: bool) -> None:
     draw_header(axes, "Nodes", [FAULT])
 
 
-def _rows(subjects: Sequence[S]) -> dict[str, Sequence[S]]:
+def _rows[S: Subject](subjects: Sequence[S]) -> dict[str, Sequence[S]]:
     """Return the subjects or nodes in each row, by its label."""
     if len(subjects) <= MAX_ROWS:
         return {name_of(subject): [subject] for subject in subjects}

@@ -7,17 +7,15 @@ hours costs no more to draw than one of three minutes.
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from swarmsim.api.values import Micros
-
-T = TypeVar("T")
 
 #: The maximum number of steps in a panel: one per dot, at 120 dots per inch.
 RESOLUTION = 1000
 
 
-def downsample(spans: Sequence[tuple[Micros, Micros, T]], end: Micros) -> list[tuple[Micros, Micros, T]]:
+def downsample[T](spans: Sequence[tuple[Micros, Micros, T]], end: Micros) -> list[tuple[Micros, Micros, T]]:
     """Merge the (start, end, value) spans that start within the same dot, keeping the last value."""
     width = max(1, end // RESOLUTION)
     kept: list[tuple[Micros, Micros, T]] = []

@@ -12,7 +12,7 @@ from collections.abc import Callable, Sequence
 from functools import cache, wraps
 from itertools import accumulate, takewhile
 from pathlib import Path
-from typing import Any, NamedTuple, ParamSpec, TypeVar
+from typing import Any, NamedTuple
 
 from matplotlib import style
 from matplotlib.artist import Artist
@@ -27,8 +27,6 @@ from matplotlib.textpath import text_to_path
 from swarmsim.blocks import one_line
 from swarmsim.text import printable
 
-P = ParamSpec("P")
-R = TypeVar("R")
 Props = dict[str, Any]  # keyword arguments for a matplotlib artist, or rcParams
 
 ORANGE, SKY, GREEN, YELLOW = "#E69F00", "#56B4E9", "#009E73", "#F0E442"
@@ -71,7 +69,7 @@ STYLE: Props = {
 }
 
 
-def styled(draw: Callable[P, R]) -> Callable[P, R]:
+def styled[**P, R](draw: Callable[P, R]) -> Callable[P, R]:
     """Decorate a function so that it draws in swarmsim's style, without using or changing the user's settings."""
 
     @wraps(draw)

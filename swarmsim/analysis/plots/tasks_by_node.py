@@ -13,7 +13,7 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Sequence
 from math import ceil
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from matplotlib.axes import Axes
 from matplotlib.collections import PolyCollection
@@ -33,7 +33,6 @@ from .steps import Slab, downsample, line_width, min_visible_time, thin_out, to_
 from .style import GREEN, INK, OFF, SMALL, VERMILLION, YELLOW, LegendKey
 from .time_axis import Time, axis_period, draw_time_axis, plot_end, plot_period
 
-T = TypeVar("T")
 NEVER: Micros = 1 << 62
 
 #: The look of each task state, from the bottom of the stack to the top.
@@ -100,7 +99,7 @@ def status_labels(node: NodeHistory) -> list[StatusLabel]:
     return sorted(labels)
 
 
-def changes(function: StepFunction[T]) -> list[tuple[Micros, T]]:
+def changes[T](function: StepFunction[T]) -> list[tuple[Micros, T]]:
     """Return (time, new value) for each change. The initial value is not a change."""
     return list(zip(function.times, function.values, strict=True))[1:]
 

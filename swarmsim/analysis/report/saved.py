@@ -155,7 +155,7 @@ def _read_result(trace: SavedTrace) -> SavedResult | None:
         fields["verdicts"] = list(map(_verdict_fields, data["verdicts"]))
         fields["remarks"] = list(filter(None, [*data["remarks"], data.get("data_loss")]))  # a key up to 0.12.0
         result = TypeAdapter(SavedResult).validate_python(fields | {"state": State(data["state"]).value})
-    except (AttributeError, KeyError, TypeError, ValueError, OverflowError):
+    except AttributeError, KeyError, TypeError, ValueError, OverflowError:
         return None
     events_exist = all(0 < item.seq <= len(trace) for verdict in result.verdicts for item in verdict.broken)
     failures = result.answer.failures if result.answer else ()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from math import ceil
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.health import DEFAULT_INTERVAL, DEFAULT_START_INTERVAL
@@ -16,8 +16,6 @@ from ..history import History, ServiceOutage, View
 from ..history.missing import Phase, outage_phases
 from ..history.reasons import Reason
 from .columns import page_width, wrap_each
-
-T = TypeVar("T")
 
 #: From this length on, `format_length` prints whole seconds.
 WHOLE_SECONDS = 600_000_000
@@ -75,7 +73,7 @@ def _retries(history: History, name: str, period: ServiceOutage) -> str:
     return f"retrying tasks that {nodes.pop()} rejected" if len(nodes) == 1 else Reason.REJECTED.phrase
 
 
-def round_phases(phases: list[tuple[T, Micros]], total: Micros) -> list[tuple[T, Micros]]:
+def round_phases[T](phases: list[tuple[T, Micros]], total: Micros) -> list[tuple[T, Micros]]:
     """Round the phases so that they add up to the total as `format_length` prints it. Leave out those that become 0."""
     if total < WHOLE_SECONDS:
         unit, total_units = 100_000, round(round(total / 1e6, 1) * 10)

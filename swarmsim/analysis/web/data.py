@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from enum import IntEnum
 from functools import lru_cache
 from operator import sub
-from typing import Any, TypeVar
+from typing import Any
 
 from swarmsim.api.states import NodeRole
 from swarmsim.errors import NO_DAEMON
@@ -42,7 +42,6 @@ from ..report.tables import NO_LEADER
 from ..report.timeline.text_run import fault_targets
 from ..report.timeline.wording import format_group, group_actor, timeline_rows
 
-T = TypeVar("T")
 Json = dict[str, Any]
 
 #: The maximum number of violations of one check that the picture can show.
@@ -128,7 +127,7 @@ def run_data(
     }
 
 
-def encode_steps(function: StepFunction[T], convert: Callable[[T], Any] | None = None, since: int = 0) -> list[Any]:
+def encode_steps[T](function: StepFunction[T], convert: Callable[[T], Any] | None = None, since: int = 0) -> list[Any]:
     """Encode a value over time as `[times, values]`, starting with the last value before the time `since`."""
     first = max(0, bisect_left(function.times, since) - 1)
     values = function.values[first:]
@@ -137,7 +136,7 @@ def encode_steps(function: StepFunction[T], convert: Callable[[T], Any] | None =
 
 def deltas(numbers: Sequence[int]) -> list[int]:
     """Return the first number, followed by the difference between each number and the previous one."""
-    return [*numbers[:1], *map(sub, numbers[1:], numbers)]
+    return [*numbers[:1], *map(sub, numbers[1:], numbers, strict=False)]
 
 
 # ---- nodes ------------------------------------------------------------------------------------------------

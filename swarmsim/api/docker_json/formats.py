@@ -9,7 +9,7 @@ import re
 from collections.abc import Callable
 from datetime import datetime, timedelta
 from enum import IntEnum
-from typing import Any, TypeVar
+from typing import Any
 
 from ..values import Micros
 from .shapes import InvalidJson, Json, read
@@ -17,7 +17,6 @@ from .shapes import InvalidJson, Json, read
 #: Turns a simulated time into nanoseconds since 1970.
 Clock = Callable[[Micros], int]
 
-E = TypeVar("E", bound=IntEnum)
 
 _KEY_PREFIX = "SWMKEY-1-"
 _KEY_LENGTH = 43
@@ -68,7 +67,7 @@ def enum_to_json(member: IntEnum) -> str:
     return member.name.lower().replace("_", "-")
 
 
-def enum_from_json(kind: type[E], text: str, error: str) -> E:
+def enum_from_json[E: IntEnum](kind: type[E], text: str, error: str) -> E:
     """Return the member that Docker spells as `text`. In `error`, `{}` is the text and `{quoted}` the quoted text."""
     for candidate in kind:
         if enum_to_json(candidate) == text.lower():

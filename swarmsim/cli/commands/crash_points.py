@@ -42,7 +42,7 @@ def with_crash_points(
                         ["no crash point was tried, because of another run's failure"],
                     )
             yield report
-    except (KeyboardInterrupt, Terminated):
+    except KeyboardInterrupt, Terminated:
         with suppress(OSError):  # the terminal may be gone
             for record in started:
                 if (points := record.crash_points) is not None and (record is started[-1] or not points.passed):

@@ -349,7 +349,7 @@ def _test_case(record: GeneratedRun, strict: bool, again: str) -> NamedRecord:
 def _listing_failures_if_interrupted(causes: dict[str, list[GeneratedRun]], command: str) -> Iterator[None]:
     try:
         yield
-    except (KeyboardInterrupt, Terminated):
+    except KeyboardInterrupt, Terminated:
         with suppress(OSError):  # the terminal may be gone
             for records in causes.values():
                 seeds = [record.seed for record in records]

@@ -167,7 +167,7 @@ class Outputs:
                 raise IsADirectoryError(errno.EISDIR, "it is a folder")
             try:
                 source = find_matching_input(path)
-            except (FileNotFoundError, NotADirectoryError):
+            except FileNotFoundError, NotADirectoryError:
                 return
             if source is not None:
                 is_same = source == "-" or os.path.abspath(source) == os.path.abspath(path)

@@ -24,7 +24,7 @@ def _parse_seed(value: str | int) -> int:
             return int(text)
     try:
         seeds = parse_seeds(text)
-    except (SwarmsimError, ValueError):
+    except SwarmsimError, ValueError:
         raise typer.BadParameter(f"{describe_value(text)} is not a seed; write a number from 0 to 2^63-1") from None
     if len(seeds) > 1:
         raise typer.BadParameter(f"this command takes one seed; to run several, use swarmsim test --seeds {text}")

@@ -35,7 +35,7 @@ class WorkerProcess:
             with self._lock:
                 self._connection.send((name, values))
                 succeeded, text = self._connection.recv()
-        except (EOFError, OSError):
+        except EOFError, OSError:
             raise SwarmsimError(_ENDED) from None
         if not succeeded:
             raise SwarmsimError(text)

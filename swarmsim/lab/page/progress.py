@@ -50,5 +50,5 @@ class ProgressFolder:
 def _read(file: Path) -> _Item | None:
     try:
         return _Item.model_validate(json.loads(read_bytes(file)))
-    except (OSError, ValueError, RecursionError):
+    except OSError, ValueError, RecursionError:
         return None

@@ -45,10 +45,7 @@ class LiveSubmission(Submission):
             raise SwarmsimError(f"{file} cannot be read: {cause_of(error)}") from None
         self._on_call = on_call
         self._steps = 0
-        nodes = list(ast.walk(ast.parse("\n".join(self._lines))))
-        # In Python 3.11, `while True: pass` on one line is one instruction, which causes no line events.
-        loops = [node for node in nodes if isinstance(node, ast.While) and isinstance(node.test, ast.Constant)]
-        self._one_line_loops = {loop.lineno for loop in loops if loop.lineno == loop.end_lineno}
+        nodes = ast.walk(ast.parse("\n".join(self._lines)))
         #: The attributes that the file uses. `save` and `reply` show which stages the student has begun.
         self.attributes = {node.attr for node in nodes if isinstance(node, ast.Attribute)}
 
@@ -81,6 +78,4 @@ class LiveSubmission(Submission):
             return None
         if self._steps > MAX_STEPS:
             raise _Interrupted
-        if self._one_line_loops and frame.f_lineno in self._one_line_loops:
-            frame.f_trace_opcodes = True
         return self._count_step

@@ -23,7 +23,7 @@ from concurrent.futures.process import BrokenProcessPool
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from importlib import invalidate_caches
-from typing import Any, ParamSpec, TypeVar
+from typing import Any
 from uuid import uuid4
 
 from swarmsim.components.modules import unload_user_modules
@@ -31,9 +31,6 @@ from swarmsim.errors import InputError, SwarmsimError, missing_extra_message
 from swarmsim.scenario.compose.reader import set_standard_input
 from .fingerprint import Fingerprint, ScenarioLoader, fingerprint, source_version
 from .pickling import serialize
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 #: The seconds to wait for each of: the scheduler, the first worker, and a new worker after the last one has left.
 WAIT_TIMEOUT = 30
@@ -80,7 +77,7 @@ class DaskPool(Executor):
         self._closed = threading.Event()
         threading.Thread(target=self._watch_workers, daemon=True).start()
 
-    def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+    def submit[**P, T](self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         pickled_call = map(serialize, (fn, args, kwargs))
         dask_future: Future[T] = self._executor.submit(_run_on_worker, self._context, *pickled_call)
         future: Future[T] = Future()
@@ -114,7 +111,7 @@ class DaskPool(Executor):
                     with suppress(InvalidStateError):
                         future.set_exception(SwarmsimError(text))
 
-    def _forward_result(self, dask_future: Future[T], future: Future[T]) -> None:
+    def _forward_result[T](self, dask_future: Future[T], future: Future[T]) -> None:
         """Copy the outcome to `future` as a process pool would, unless `_watch_workers` has already failed it."""
         from distributed import KilledWorker
 

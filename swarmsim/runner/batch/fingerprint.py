@@ -145,7 +145,7 @@ def _imported_modules(source: bytes, package: str) -> Iterator[str]:
     """Yield the possible module names in all import statements, including those inside functions."""
     try:
         nodes = ast.walk(ast.parse(source))
-    except (SyntaxError, ValueError):  # a compiled extension, or a module that fails when it is imported
+    except SyntaxError, ValueError:  # a compiled extension, or a module that fails when it is imported
         return
     package_depth = len(package.split(".")) if package else 0
     for node in nodes:

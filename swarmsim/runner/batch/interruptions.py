@@ -7,14 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from ..gc_tuning import collect_finished_run
 from .parallel_map import ParallelMap
 
-T = TypeVar("T")
 Keys = Mapping[str, Any]
 
 #: The ways to interrupt the leader. A crashed node is back before it is marked DOWN. A frozen one stays away for long
@@ -48,7 +47,7 @@ class Interruption(NamedTuple):
         return {**keys, "timeline": [*(keys.get("timeline") or ()), entry], "seed": self.seed}
 
 
-def run_interrupted(
+def run_interrupted[T](
     base: RunSpec, interruptions: Iterable[Interruption], judge: Callable[[Scenario, int], T], jobs: int | None
 ) -> Iterator[T | None]:
     """Yield `judge(scenario, seed)` for each interruption in order, or None if it keeps killing its process."""
@@ -56,7 +55,7 @@ def run_interrupted(
     yield from ParallelMap(work, interruptions, lambda _: None, jobs, prepare=_forget_loaded, loaders=[base.load])
 
 
-def _run_one(base: RunSpec, judge: Callable[[Scenario, int], T], interruption: Interruption) -> T | None:
+def _run_one[T](base: RunSpec, judge: Callable[[Scenario, int], T], interruption: Interruption) -> T | None:
     collect_finished_run()
     if not _loaded or (_loaded[0].file, _loaded[0].data) != (base.file, base.keys):
         _loaded[:] = [base.load()]

@@ -17,7 +17,7 @@ import hashlib
 import json
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from pathlib import Path
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import limited_lines
@@ -25,7 +25,6 @@ from swarmsim.scenario.files.hidden_values import with_placeholders
 from .fingerprint import NO_SOURCE, Fingerprint, source_version
 from .record import RunRecord
 
-R = TypeVar("R", bound=RunRecord)
 Json = dict[str, Any]
 
 _ADVICE = "name another file, or delete this one"
@@ -35,7 +34,7 @@ _HIDDEN_VALUES = "the value of a variable"
 _SLOW = "scrypt:"
 
 
-class RunLog(Generic[R]):
+class RunLog[R: RunRecord]:
     """The log file of one command.
 
     `subject` describes what is run, as JSON data, and `written_subject` is the same without secrets. `key` identifies
@@ -83,7 +82,7 @@ class RunLog(Generic[R]):
                     self._records[key(record)] = record
                 else:
                     self.outdated.append(line)
-            except (LookupError, TypeError, ValueError):
+            except LookupError, TypeError, ValueError:
                 raise self._damage_error(number) from None
         self._append("" if is_current else json.dumps(self._header) + "\n")  # even appending "" checks for write access
 
@@ -183,6 +182,6 @@ def _without_cluster(subject: Any) -> Any:
 def _parse_line(text: bytes) -> Json | None:
     try:
         line = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     return line if isinstance(line, dict) else None

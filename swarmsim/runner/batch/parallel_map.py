@@ -15,14 +15,11 @@ from concurrent.futures.process import BrokenProcessPool
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from .fingerprint import ScenarioLoader
 from .pickling import call_serialized, serialize
 from .processes import available_processors, worker_pool, workers_are_forked
-
-T = TypeVar("T")
-R = TypeVar("R")
 
 #: An item that kills its process this many times when run alone gets its result from `on_crash`.
 MAX_CRASHES = 2
@@ -31,12 +28,12 @@ MAX_BUFFERED_PER_JOB = 500
 
 
 @dataclass
-class _StartedItem(Generic[T, R]):
+class _StartedItem[T, R]:
     item: T
     results: list[R]  # empty until the item is done
 
 
-class ParallelMap(Generic[T, R]):
+class ParallelMap[T, R]:
     """A single-use iterable of `work(item)` for each item.
 
     `on_crash` returns the result for an item that keeps killing its process. `cached` returns an earlier result, or

@@ -149,5 +149,5 @@ def _depth(data: Any, keys: Sequence[str], parents: tuple[str, ...] = ()) -> int
         else:
             key, rest = _split_first_key(data, keys, parents)
         return len(keys) - len(rest) + _depth(data[key], rest, (*parents, str(key)))
-    except (ValueError, LookupError):
+    except ValueError, LookupError:
         return 0

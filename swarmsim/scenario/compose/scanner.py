@@ -107,7 +107,7 @@ class StackScanner(ScenarioScanner):
         try:
             token = super().scan_flow_scalar(style)
             token.value.encode()
-        except (ValueError, OverflowError):  # a surrogate, or a code beyond Unicode
+        except ValueError, OverflowError:  # a surrogate, or a code beyond Unicode
             self._fail("invalid Unicode")
         return token
 

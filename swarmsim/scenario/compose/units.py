@@ -129,7 +129,7 @@ def _rational(text: str) -> Fraction | None:
         if match := _PREFIXED.fullmatch(text):
             return Fraction(int(match[1] + match[2], 0))
         return Fraction(Decimal(text)) if _DECIMAL.fullmatch(text) else None
-    except (ValueError, ArithmeticError):
+    except ValueError, ArithmeticError:
         return None
 
 

@@ -45,7 +45,7 @@ def parse_timestamp(value: Any) -> Micros | None:
     """Parse RFC 3339. Return None for anything else, including the zero time that Go prints for a missing one."""
     try:
         moment = value if isinstance(value, datetime) else datetime.fromisoformat(value)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return None
     if moment.tzinfo is None or moment.year <= _EPOCH.year:
         return None

@@ -52,7 +52,7 @@ class TimesFile:
             content = read_start(path, MAX_BYTES)  # `read_yaml` would protect it as an input
             data, _ = parse_yaml(decode_text(content), file=path, version="1.1")
             earlier = {str(name): dict(keys) for name, keys in data[TIMES_SECTION].items() if read_measured(keys)}
-        except (SwarmsimError, OSError, ValueError, LookupError, TypeError, AttributeError):
+        except SwarmsimError, OSError, ValueError, LookupError, TypeError, AttributeError:
             return []  # it is not a file of times
         self._earlier_version = str(data["version"]) if "version" in data else None
         kept, notes = [], []

@@ -192,7 +192,7 @@ def _parse_pools(value: Any) -> tuple[str, ...]:
     for text in as_list(value):
         try:
             pools.append(IPv4Network(text, strict=False))
-        except (ValueError, TypeError):
+        except ValueError, TypeError:
             raise ValueError(f"`{text}` is not a valid address pool; write a subnet such as 10.0.0.0/8") from None
     for i, pool in enumerate(pools):
         other = next((other for other in pools[:i] if pool.overlaps(other)), None)
@@ -368,7 +368,7 @@ class HostConfig:
     plugins: tuple[tuple[str, str], ...] = ()  # in addition to the built-in plugins
     images: tuple[str, ...] = ()  # images that are already on the node at 0s
 
-    def merged_with(self, config: NodeConfig) -> "HostConfig":
+    def merged_with(self, config: NodeConfig) -> HostConfig:
         """Return a copy with the properties that `config` sets. Labels are merged, and other values replaced."""
         return HostConfig(
             name=self.name,

@@ -145,7 +145,7 @@ def value_at(data: Any, path: Path) -> Any:
     for step in path:
         try:
             data = data[step]
-        except (LookupError, TypeError):
+        except LookupError, TypeError:
             return None
     return data
 

@@ -7,7 +7,7 @@ The models of `cluster` are in `cluster_schema.py`, and those of timeline entrie
 # No `from __future__ import annotations`: pydantic would compile each annotation, which slows the start.
 import re
 from collections.abc import Iterable
-from typing import Annotated, Any, Literal, TypeVar
+from typing import Annotated, Any, Literal
 
 from pydantic import (
     AfterValidator,
@@ -41,7 +41,6 @@ from .vocabulary import VERBS
 
 #: An inclusive range of counts. An upper bound of None means no limit.
 Counts = tuple[int, int | None]
-Verb = TypeVar("Verb", bound=type[Fault] | type[Step])
 
 COMPOSE_KEYS = ("services", "networks", "volumes", "secrets", "configs")
 MAX_SEED = 2**63 - 1
@@ -392,7 +391,7 @@ class BudgetConfig(ScenarioModel):
         default=(), description="The faults and steps to use, such as `[crash, drain]`."
     )
 
-    def allowed(self, verbs: Iterable[Verb]) -> tuple[Verb, ...]:
+    def allowed[Verb: type[Fault] | type[Step]](self, verbs: Iterable[Verb]) -> tuple[Verb, ...]:
         """Return the fault and step classes that `only` allows."""
         return tuple(verb for verb in verbs if not self.only or verb.verb in self.only)
 

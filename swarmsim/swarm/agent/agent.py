@@ -173,7 +173,7 @@ class Agent(Machine):
         leave_unused(stopped, running, self.overlays)
 
     # -- sessions --
-    def _connect(self, out: Outbox, first: bool = False) -> Generator[Any, Any, None]:
+    def _connect(self, out: Outbox, first: bool = False) -> Generator[Any, Any]:
         """Try managers until one grants a session, then open the assignments stream.
 
         An agent starts before its own manager's socket is connected, so its `first` attempt goes to any known manager
@@ -263,7 +263,7 @@ class Agent(Machine):
             out.send_local("node", AgentFailed(fatal_error))
         return fatal_error is not None
 
-    def _open_assignments(self, out: Outbox) -> Generator[Any, Any, None]:
+    def _open_assignments(self, out: Outbox) -> Generator[Any, Any]:
         epoch = self._epoch
         request = AssignmentsRequest(self.node_id, self.session_id, self._next_stream())
         try:
@@ -274,7 +274,7 @@ class Agent(Machine):
             self._on_assignments(message, out)
         return None
 
-    def _beat(self, out: Outbox) -> Generator[Any, Any, None]:
+    def _beat(self, out: Outbox) -> Generator[Any, Any]:
         """Send one heartbeat. Then set the timer for the next, or start skipping heartbeats if none can fail."""
         epoch = self._epoch
         request = HeartbeatRequest(self.node_id, self.session_id, out.quiet(*self.remotes.weights), out.now)
@@ -456,7 +456,7 @@ class Agent(Machine):
         if self.manager:
             out.start(self._report_volumes(out))
 
-    def _report_volumes(self, out: Outbox) -> Generator[Any, Any, None]:
+    def _report_volumes(self, out: Outbox) -> Generator[Any, Any]:
         epoch, ids = self._epoch, tuple(self._unpublished)
         request = UpdateVolumeStatusRequest(self.node_id, self.session_id, ids)
         try:
@@ -473,7 +473,7 @@ class Agent(Machine):
         if self.manager and self.reporter.ready:
             out.set_timer("report", 0)
 
-    def _send_reports(self, out: Outbox) -> Generator[Any, Any, None]:
+    def _send_reports(self, out: Outbox) -> Generator[Any, Any]:
         epoch = self._epoch
         updates = self.reporter.take()
         out.cause = max(cause for _, _, cause in updates)

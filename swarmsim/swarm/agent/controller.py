@@ -16,7 +16,6 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, NamedTuple
 
-from swarmsim.api import task_state
 from swarmsim.api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove, Start, Stop, Wait, WatchHealth
 from swarmsim.api.health import Health, health_check
 from swarmsim.api.objects import Task, TaskStatus
@@ -28,7 +27,7 @@ from .overlays import Overlays, await_networks
 from .runtimes import StepResult
 
 #: A generator that waits for the engine or the clock, and returns nothing.
-Waiting = Generator[Any, Any, None]
+Waiting = Generator[Any, Any]
 
 #: A container with a service binding is removed from the load balancers this long before it is stopped
 #: (daemon/cluster/executor/container).
@@ -91,9 +90,9 @@ def do_step(
     if mount_error:
         return runtimes.fail_to_resolve(state, mount_error)
     try:
-        if task.desired_state >= task_state.SHUTDOWN:
-            return None if state >= task_state.COMPLETE else (yield from _shut_down_task(task, callbacks, out))
-        if state > task.desired_state or state > task_state.RUNNING:
+        if task.desired_state >= TaskState.SHUTDOWN:
+            return None if state >= TaskState.COMPLETE else (yield from _shut_down_task(task, callbacks, out))
+        if state > task.desired_state or state > TaskState.RUNNING:
             return None
         return (yield from _advance(task, state, callbacks, operation, out))
     except ContainerError as error:
@@ -102,7 +101,7 @@ def do_step(
 
 def fatal_result(status: TaskStatus, error: ContainerError) -> StepResult:
     """Return the final status of a task that fails with an engine error."""
-    final_state = task_state.REJECTED if status.state < task_state.STARTING else task_state.FAILED
+    final_state = TaskState.REJECTED if status.state < TaskState.STARTING else TaskState.FAILED
     return StepResult(final_state, status.message, error.text, error.exit_code)
 
 
@@ -110,11 +109,11 @@ def _advance(
     task: Task, state: TaskState, callbacks: NodeCallbacks, operation: Operation, out: Outbox
 ) -> Generator[Any, Any, StepResult | None]:
     # A task is accepted when its controller is created, regardless of the desired state (`Resolve`).
-    if state <= task_state.ASSIGNED:
-        return StepResult(task_state.ACCEPTED, "accepted")
-    if state == task_state.ACCEPTED:
-        return StepResult(task_state.PREPARING, "preparing") if state < task.desired_state else None
-    if state == task_state.PREPARING:
+    if state <= TaskState.ASSIGNED:
+        return StepResult(TaskState.ACCEPTED, "accepted")
+    if state == TaskState.ACCEPTED:
+        return StepResult(TaskState.PREPARING, "preparing") if state < task.desired_state else None
+    if state == TaskState.PREPARING:
         operation.is_waiting = True
         yield from _await_attachments(task, callbacks, operation, out)
         yield from _await_volumes(task, callbacks, operation, out)
@@ -122,22 +121,22 @@ def _advance(
             return None
         operation.is_waiting = True
         yield out.execute(Prepare(task))
-        return StepResult(task_state.READY, "prepared")
-    if state == task_state.READY:
-        return StepResult(task_state.STARTING, "starting") if state < task.desired_state else None
-    if state == task_state.STARTING:
+        return StepResult(TaskState.READY, "prepared")
+    if state == TaskState.READY:
+        return StepResult(TaskState.STARTING, "starting") if state < task.desired_state else None
+    if state == TaskState.STARTING:
         if task.networks and (yield from _join_networks(task, callbacks, operation, out)):
             return None
         outcome = yield out.execute(Start(task))
         if outcome != STARTED_BEFORE:
             operation.is_waiting = True
             yield from _await_health_change(task, Health.STARTING, callbacks, operation, out)
-        return StepResult(task_state.RUNNING, "started")
-    assert state == task_state.RUNNING, f"no step from {state.name}"
+        return StepResult(TaskState.RUNNING, "started")
+    assert state == TaskState.RUNNING, f"no step from {state.name}"
     operation.is_waiting = True
     yield from _await_health_change(task, Health.HEALTHY, callbacks, operation, out)
     yield from _await_clean_exit(task, "", out)
-    return StepResult(task_state.COMPLETE, "finished", exit_code=0)
+    return StepResult(TaskState.COMPLETE, "finished", exit_code=0)
 
 
 def _await_health_change(
@@ -226,7 +225,7 @@ def stop_container(task: Task, callbacks: NodeCallbacks, out: Outbox) -> Generat
 
 def remove(task: Task, status: TaskStatus, callbacks: NodeCallbacks, out: Outbox) -> Waiting:
     """Clean up a task that the managers deleted: stop its container if necessary, and remove it (`Remove`)."""
-    if status.state < task_state.COMPLETE:
+    if status.state < TaskState.COMPLETE:
         with suppress(ContainerError):
             yield from stop_container(task, callbacks, out)
     if has_service_binding(task):
@@ -238,5 +237,5 @@ def _shut_down_task(task: Task, callbacks: NodeCallbacks, out: Outbox) -> Genera
     code = yield from stop_container(task, callbacks, out)
     # "complete" imitates SwarmKit's no-op executor.
     if code == 0 and task.spec.container.behaviour.on_stop == "complete":
-        return StepResult(task_state.COMPLETE, "finished", exit_code=0)
-    return StepResult(task_state.SHUTDOWN, "shutdown", exit_code=code)
+        return StepResult(TaskState.COMPLETE, "finished", exit_code=0)
+    return StepResult(TaskState.SHUTDOWN, "shutdown", exit_code=code)

@@ -59,7 +59,7 @@ class NodeVolumes:
         self.process_due(out)
 
     # -- processing one volume --
-    def _handle(self, id: str, out: Outbox) -> Generator[Any, Any, None]:
+    def _handle(self, id: str, out: Outbox) -> Generator[Any, Any]:
         assigned = self._assigned.get(id)
         if assigned is None:
             return

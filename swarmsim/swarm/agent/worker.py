@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Mapping
 from typing import Any
 
-from swarmsim.api import task_state
 from swarmsim.api.objects import Task, TaskStatus
 from swarmsim.api.records import dataclass
+from swarmsim.api.states import TaskState
 from swarmsim.machine import Micros, Outbox
 from swarmsim.trace.events import TaskAccepted
 from . import controller
@@ -97,7 +97,7 @@ class TaskWorker:
     def _save(self, managed: ManagedTask, out: Outbox) -> None:
         out.save({managed.task.id: (managed.task, managed.status)})
 
-    def _run(self, managed: ManagedTask, out: Outbox, pause: Micros = 0) -> Generator[Any, Any, None]:
+    def _run(self, managed: ManagedTask, out: Outbox, pause: Micros = 0) -> Generator[Any, Any]:
         """Take steps until there is nothing left to do, or until a change to the task starts a new handler."""
         managed.epoch += 1
         epoch = managed.epoch
@@ -127,10 +127,10 @@ class TaskWorker:
         state = step.state
         managed.status = TaskStatus(state, step.message, step.err, out.now, step.exit_code)
         self._save(managed, out)
-        if state == task_state.ACCEPTED:
+        if state == TaskState.ACCEPTED:
             out.emit(TaskAccepted(out.address.node, managed.task.id, managed.task.name))
-        elif state == task_state.RUNNING and has_service_binding(managed.task):
+        elif state == TaskState.RUNNING and has_service_binding(managed.task):
             self._callbacks.activate(managed.task, out)
-        elif state > task_state.RUNNING and has_service_binding(managed.task):
+        elif state > TaskState.RUNNING and has_service_binding(managed.task):
             self._callbacks.remove(managed.task, out)
         self._report(managed.task.id, managed.status, out)

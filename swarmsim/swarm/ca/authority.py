@@ -110,7 +110,7 @@ class Authority(Machine):
             self._retry_scheduled = True
             out.set_timer("sign", SIGNING_RETRY_INTERVAL)
 
-    def _ask_external_cas(self, out: Outbox) -> Generator[Any, Any, None]:
+    def _ask_external_cas(self, out: Outbox) -> Generator[Any, Any]:
         """Send the queued certificates to external CAs one at a time, so a slow CA delays all (server.go `Run`)."""
         while self._external_queue:
             id = next(iter(self._external_queue))
@@ -122,7 +122,7 @@ class Authority(Machine):
             del self._external_queue[id]
             self._sign_or_retry(id, can_sign, out)
 
-    def _sign(self, id: str, out: Outbox) -> Generator[Any, Any, None]:
+    def _sign(self, id: str, out: Outbox) -> Generator[Any, Any]:
         def change(tx: Any) -> None:
             node: Node | None = tx.get(Node, id)
             if node is None or not _needs_signing(node):
@@ -144,7 +144,7 @@ class Authority(Machine):
         out.start(self._answer(call, out))
         return None
 
-    def _answer(self, call: Call, out: Outbox) -> Generator[Any, Any, None]:
+    def _answer(self, call: Call, out: Outbox) -> Generator[Any, Any]:
         request = call.request.request if type(call.request) is Forwarded else call.request
         try:
             if type(request) is CertificateStatus:

@@ -77,7 +77,7 @@ class RootRotations:
         if self._root is not None and self._root.rotation is not None:
             out.start(self._reconcile(self._epoch, out))
 
-    def _reconcile(self, epoch: int, out: Outbox) -> Generator[Any, Any, None]:
+    def _reconcile(self, epoch: int, out: Outbox) -> Generator[Any, Any]:
         """Run one iteration of `runReconcilerLoop`."""
         root = self._root
         assert root is not None, "a rotation without a root"

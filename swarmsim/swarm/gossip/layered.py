@@ -9,12 +9,10 @@ from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Mapping, MutableMapping, Sequence
 from functools import reduce
 from operator import xor
-from typing import Any, TypeVar, overload
-
-V = TypeVar("V")
+from typing import Any, overload
 
 
-class SharedTable(dict[str, V]):
+class SharedTable[V](dict[str, V]):
     """An immutable base table, with its key order, key positions, sorted keys and digest computed once."""
 
     __slots__ = ("digest", "names", "positions", "ring")
@@ -27,7 +25,7 @@ class SharedTable(dict[str, V]):
         self.digest = reduce(xor, fingerprints, 0)  # the XOR of the entries' fingerprints
 
 
-class LayeredTable(MutableMapping[str, V]):
+class LayeredTable[V](MutableMapping[str, V]):
     """A dict that starts as a copy of `common`, except that a deleted and reinserted key keeps its position.
 
     `overrides` holds the differences, with None for a deleted key. Values must not be None. `version` is a new

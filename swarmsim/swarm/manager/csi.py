@@ -33,7 +33,7 @@ from ..store.memory_store import MemoryStore
 
 UNKNOWN_NODE = "rpc error: code = FailedPrecondition desc = CSI node ID not found for given Swarm node ID"
 
-Work = Generator[Any, Any, None]
+Work = Generator[Any, Any]
 
 
 class CsiManager(Machine):

@@ -50,7 +50,7 @@ class KeyManager(Machine):
         out.set_timer("rotate", ROTATION_INTERVAL)
         return self._write(with_rotated_keys, out)
 
-    def _write(self, transform: Any, out: Outbox) -> Generator[Any, Any, None]:
+    def _write(self, transform: Any, out: Outbox) -> Generator[Any, Any]:
         def change(tx: Any) -> None:
             for cluster in tx.all(Cluster):
                 tx.update(transform(cluster, out))

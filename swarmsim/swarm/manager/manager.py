@@ -54,7 +54,7 @@ class Manager(Machine):
         self._become_follower(message.term, out)
         return None
 
-    def _become_leader(self, term: int, out: Outbox) -> Generator[Any, Any, None]:
+    def _become_leader(self, term: int, out: Outbox) -> Generator[Any, Any]:
         yield out.update(lambda tx: self._bootstrap(tx, out))
         out.emit(LeadershipGained(self.node, term))
         self.start_components(out)

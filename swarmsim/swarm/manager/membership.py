@@ -189,7 +189,7 @@ class RaftMembership:
         if not self._serving:
             out.start(self._serve(out))
 
-    def _serve(self, out: Outbox) -> Generator[Any, Any, None]:
+    def _serve(self, out: Outbox) -> Generator[Any, Any]:
         self._serving = True
         while self._requests:
             call, request = self._requests.popleft()
@@ -199,7 +199,7 @@ class RaftMembership:
                 out.fail(call, error)
         self._serving = False
 
-    def _handle_request(self, call: Call, request: Any, out: Outbox) -> Generator[Any, Any, None]:
+    def _handle_request(self, call: Call, request: Any, out: Outbox) -> Generator[Any, Any]:
         if type(request) is TransferLeadership:
             yield from self._transfer(call, out)
             out.reply(call, None)
@@ -212,7 +212,7 @@ class RaftMembership:
             assert type(request) is LeaveRequest, f"RaftMembership has no {request!r}"
             yield from self._leave(call, request, out)
 
-    def _join(self, call: Call, request: JoinRequest, out: Outbox) -> Generator[Any, Any, None]:
+    def _join(self, call: Call, request: JoinRequest, out: Outbox) -> Generator[Any, Any]:
         """Dial the node back, then add it. A known node gets its old ID, and its address is updated if necessary."""
         try:
             yield out.call(Address(request.addr, "api"), KeepAlive(), DIAL_BACK_TIMEOUT)
@@ -237,7 +237,7 @@ class RaftMembership:
             if id != NONE and id not in self.members and id not in self.removed:
                 return id
 
-    def _leave(self, call: Call, request: LeaveRequest, out: Outbox) -> Generator[Any, Any, None]:
+    def _leave(self, call: Call, request: LeaveRequest, out: Outbox) -> Generator[Any, Any]:
         id = self._raft_id_of(request.node_id)
         if id == NONE:
             raise ApiError("Unknown", "raft: member unknown")
@@ -247,7 +247,7 @@ class RaftMembership:
 
     def _propose_and_wait(
         self, call: Call, change: ConfChange, make_response: Callable[[], Any], out: Outbox
-    ) -> Generator[Any, Any, None]:
+    ) -> Generator[Any, Any]:
         """Propose a change, and block later requests until it is applied or the call fails."""
         self._pending_change = PendingChange(change.node_id, call, make_response)
         self.raft.propose_change(change, out)
@@ -257,7 +257,7 @@ class RaftMembership:
                 raise ApiError("DeadlineExceeded", "context deadline exceeded")
             yield out.sleep(CHANGE_POLL_INTERVAL)
 
-    def _transfer(self, call: Call, out: Outbox) -> Generator[Any, Any, None]:
+    def _transfer(self, call: Call, out: Outbox) -> Generator[Any, Any]:
         """Transfer leadership, and wait until another member is the leader (raft.go `TransferLeadership`)."""
         raft = self.raft
         if not raft.is_leader:

@@ -75,7 +75,7 @@ class Proxy(Machine):
             return ApiError("Aborted", f"{call.service} is stopped")
         return ApiError("ResourceExhausted", f"more than one redirect to leader from: {call.src.node}")
 
-    def _forward_and_reply(self, call: Call, out: Outbox) -> Generator[Any, Any, None]:
+    def _forward_and_reply(self, call: Call, out: Outbox) -> Generator[Any, Any]:
         try:
             answer = yield from self._forward_with_retry(call, out)
         except ApiError as error:

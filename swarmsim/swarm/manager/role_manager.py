@@ -68,7 +68,7 @@ class RoleManager(Machine):
         self._queue += self._pending.items()
         return self._process(list(self._removing), out)
 
-    def _process(self, deleted: list[str], out: Outbox) -> Generator[Any, Any, None]:
+    def _process(self, deleted: list[str], out: Outbox) -> Generator[Any, Any]:
         """Remove the deleted nodes from the Raft group, then reconcile the roles of the queued nodes."""
         for id in deleted:
             out.cause = self._removing[id]
@@ -83,7 +83,7 @@ class RoleManager(Machine):
             self._retry_scheduled = True  # like a Go ticker, the timer is not postponed by later events
             out.set_timer("retry", RETRY_INTERVAL)
 
-    def _reconcile(self, id: str, cause: int, out: Outbox) -> Generator[Any, Any, None]:
+    def _reconcile(self, id: str, cause: int, out: Outbox) -> Generator[Any, Any]:
         node: Node | None = self.store.get(Node, id)
         if node is None or node.role is node.spec.desired_role:
             self._pending.pop(id, None)

@@ -95,7 +95,7 @@ def _previous_files(folder: Path) -> list[str]:
         raise SwarmsimError(f"{folder}: is a file, not a folder")
     try:
         return [str(name) for name in json.loads(read_bytes(folder / MANIFEST))["files"]]
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         if folder.is_dir() and any(not path.name.startswith(".") for path in folder.iterdir()):
             raise SwarmsimError(f"{folder}: is not empty and holds no earlier site; name a new folder") from None
         return []

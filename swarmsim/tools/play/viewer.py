@@ -22,7 +22,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.web.data import run_data
@@ -35,7 +35,6 @@ from swarmsim.runner.progress import EntryState
 from swarmsim.text import capitalize_first, describe_value
 from .forms import read_form, suggestions, verbs
 
-T = TypeVar("T")
 Request = Mapping[str, Any]
 Answer = dict[str, Any]
 
@@ -157,7 +156,7 @@ class Viewer:
 def answer_json(handle: Callable[[Any], Answer], text: str | bytes) -> str:
     try:
         request = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         request = None
     return json.dumps(handle(request), separators=(",", ":"), check_circular=False)
 
@@ -170,7 +169,7 @@ def _is_earlier_position(since: Any, position: list[int]) -> bool:
     return bool(epoch == position[0] and 0 <= events <= position[1] and 0 <= rows <= position[2])
 
 
-def required(request: Request, key: str, kind: type[T]) -> T:
+def required[T](request: Request, key: str, kind: type[T]) -> T:
     value = request.get(key)
     if type(value) is not kind:
         raise SwarmsimError(f"`{key}` must be of type {kind.__name__}, not {describe_value(value)}")

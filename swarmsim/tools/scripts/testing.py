@@ -12,7 +12,7 @@ from collections.abc import Coroutine, Mapping, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, wait
 from contextlib import AsyncExitStack, ExitStack
 from dataclasses import replace
-from typing import Any, Self, TypeVar, cast
+from typing import Any, Self, cast
 
 from swarmsim.analysis.checks.verdict import FAIL, Verdict
 from swarmsim.api.values import Duration, format_duration, plain_value, read_duration
@@ -34,8 +34,6 @@ from .controller import with_controller
 from .guard import absolute_url
 from .records import CommandRun, FinishedCommand, last_lines, read_output
 from .report import command_run_of
-
-T = TypeVar("T")
 
 
 class ServedSwarm:
@@ -116,7 +114,7 @@ class ServedSwarm:
         except BaseException as error:
             self._ended.set_exception(error)
 
-    def _await(self, future: Future[T]) -> T:
+    def _await[T](self, future: Future[T]) -> T:
         """Block until `future` is done and return its result. Raise an error if the server stops first."""
         both: list[Future[Any]] = [future, self._ended]
         # A signal does not interrupt the wait if it reaches another thread, or arrives just before the wait begins.
@@ -128,7 +126,7 @@ class ServedSwarm:
             raise SwarmsimError("the server is closed")
         return future.result()
 
-    def _call(self, coroutine: Coroutine[Any, Any, T]) -> T:
+    def _call[T](self, coroutine: Coroutine[Any, Any, T]) -> T:
         if self._ended.done():
             coroutine.close()
             return self._await(Future())  # always raises, because the server has stopped

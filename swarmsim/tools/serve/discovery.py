@@ -45,7 +45,7 @@ def is_listening(path: Path) -> bool:
         probe.settimeout(1)
         try:
             probe.connect(str(path))
-        except (TimeoutError, BlockingIOError):  # the server's backlog is full
+        except TimeoutError, BlockingIOError:  # the server's backlog is full
             return True
         except OSError:
             return False
@@ -81,7 +81,7 @@ def call_server(folder: Path, command: str, **arguments: Any) -> Any:
             connection.request("POST", f"/{command}", json.dumps(arguments, default=str))
             response = connection.getresponse()
             body = json.load(response)
-        except (OSError, ValueError, http.client.HTTPException):
+        except OSError, ValueError, http.client.HTTPException:
             raise SwarmsimError(f"the server in {folder} has stopped answering") from None
     if response.status != 200:
         raise SwarmsimError(body["message"])

@@ -233,7 +233,7 @@ def parse_unix_time(query: Mapping[str, str], key: str) -> int | None:
 class StreamResponse(Response):
     """A chunked response that sends its headers immediately and ends as soon as the client disconnects."""
 
-    def __init__(self, chunks: AsyncGenerator[bytes, None], media_type: str) -> None:
+    def __init__(self, chunks: AsyncGenerator[bytes], media_type: str) -> None:
         self.chunks = chunks
         self.raw_headers = [(b"content-type", media_type.encode())]
 

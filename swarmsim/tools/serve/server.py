@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from contextlib import ExitStack, suppress
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from starlette.routing import Router
 
@@ -37,7 +37,6 @@ from .time_middleware import TimeMiddleware
 if TYPE_CHECKING:
     from ..play.viewer import Viewer
 
-T = TypeVar("T")
 
 ROUTES = {
     **reads.ROUTES,
@@ -94,7 +93,7 @@ class Server(ServerState):
         self._crashed_hosts: dict[str, bool] = {}  # the value is True once the host's socket has been closed
         self._stopped_gracefully: dict[str, bool] = {}  # by host, for the latest end of its daemon
 
-    async def run(self, main: Callable[[], Awaitable[T]]) -> T:
+    async def run[T](self, main: Callable[[], Awaitable[T]]) -> T:
         """Serve until `main` returns, and return its result. The sockets are removed even if it fails.
 
         SIGTERM and SIGHUP cancel `main`, as asyncio does for Ctrl-C, and take effect after everything is cleaned up.
@@ -116,7 +115,7 @@ class Server(ServerState):
                     task.cancel()
                 await asyncio.wait([pacing, work])
 
-    async def _run_when_ready(self, main: Callable[[], Awaitable[T]]) -> T:
+    async def _run_when_ready[T](self, main: Callable[[], Awaitable[T]]) -> T:
         """Run `main` once the scenario's own services exist, so that no client sees the swarm without them."""
         await self.pacer.step(1)
         if self.simulation.cluster.founder:

@@ -308,7 +308,7 @@ def read_baseline(path: str) -> Baseline | None:
         # Suggest deleting only a damaged baseline. Any other file was probably named by mistake.
         advice = _ADVICE_DELETE if '"seconds short"' in text else _ADVICE_OTHER_FILE
         raise SwarmsimError(f"{path}:{error.lineno}: invalid JSON: {error.msg}; {advice}") from None
-    except (RecursionError, ValueError):  # nested too deeply, or a number with thousands of digits
+    except RecursionError, ValueError:  # nested too deeply, or a number with thousands of digits
         keys = None
     by_file = keys.get("seconds short") if isinstance(keys, dict) else None
     if not isinstance(by_file, dict):

@@ -73,7 +73,7 @@ def _without_moment(e: Expectation, scenario: Scenario) -> Expectation:
     return replace(e, until=None) if e.kind and e.kind.is_counter and e.until and e.until.entry in moments else e
 
 
-def _end_after(events: int, simulation: Simulation) -> Generator[Any, Any, None]:
+def _end_after(events: int, simulation: Simulation) -> Generator[Any, Any]:
     """End the run after this many events. Poll less often while little happens, to keep very long runs cheap."""
     env = simulation.cluster.env
     interval, previous_count = 1_000_000, 0

@@ -6,21 +6,19 @@ Each run gets a new measure, which a picklable factory creates in the worker pro
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol
 
 if TYPE_CHECKING:
     from swarmsim.api.values import Micros
     from swarmsim.trace.recorder import Recorded
 
-T_co = TypeVar("T_co", covariant=True)
 
-
-class Measure(Protocol[T_co]):
+class Measure[T](Protocol):
     """The interface of a measure. `on_event` returns True to end the run, and `value` is read after the run."""
 
     def on_event(self, recorded: Recorded) -> bool: ...
 
-    def value(self) -> T_co: ...
+    def value(self) -> T: ...
 
 
 class Span:

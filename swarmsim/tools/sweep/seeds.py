@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import Executor
 from contextlib import AbstractContextManager
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from swarmsim.scenario.options.arguments import check_callbacks, read_count, wrong_argument
 from swarmsim.scenario.options.seeds import Seeds, read_seeds
@@ -23,15 +23,14 @@ if TYPE_CHECKING:
     from swarmsim.runner.result import Result
     from swarmsim.scenario.loader import Scenario
 
-T = TypeVar("T")
-Factory = Callable[[], Measure[T]]
+type Factory[T] = Callable[[], Measure[T]]
 Progress = Callable[[int, int], None]  # called with the number of finished runs and the total
 
 #: Seeds per job: enough to make the overhead of a job negligible, and few enough to show progress.
 CHUNK_SIZE = 25
 
 
-def sweep(
+def sweep[T](
     scenario: Scenario | str | os.PathLike[str],
     seeds: Seeds,
     measure: Factory[T] | Callable[[Result], T],
@@ -79,7 +78,7 @@ def _takes_arguments(function: Any, count: int) -> bool:
     return True
 
 
-def map_seeds(
+def map_seeds[T](
     work: Callable[[Sequence[int]], list[T]],
     seeds: Sequence[int],
     *,

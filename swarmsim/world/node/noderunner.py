@@ -42,7 +42,7 @@ class DelayedNodeRestart(Machine):
     def on_start(self, saved: Mapping[Any, Any], out: Outbox) -> Handler:
         return self._wait(out)
 
-    def _wait(self, out: Outbox) -> Generator[Any, Any, None]:
+    def _wait(self, out: Outbox) -> Generator[Any, Any]:
         yield out.sleep(self.delay)
         out.halt(out.address.machine)
         self.start(out.cause)

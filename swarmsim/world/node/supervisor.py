@@ -128,7 +128,7 @@ class Supervisor(Machine):
         out.save({"identity": identity})
 
     # -- joining --
-    def _enter(self, join: JoinOptions, out: Outbox) -> Generator[Any, Any, None]:
+    def _enter(self, join: JoinOptions, out: Outbox) -> Generator[Any, Any]:
         """Request a certificate and start the node. Like `docker swarm join`, try five times, 2 s apart."""
         error = NO_REMOTES
         try:
@@ -218,7 +218,7 @@ class Supervisor(Machine):
             out.start(self._rotate_log_key(out))
             out.start(self._renew(out, pause=0))
 
-    def _rotate_log_key(self, out: Outbox) -> Generator[Any, Any, None]:
+    def _rotate_log_key(self, out: Outbox) -> Generator[Any, Any]:
         storage = self.node.manager.storage
         keys = Keys(storage.log_keys().current, storage.new_log_key())
         out.save({"raft-dek": keys})
@@ -259,7 +259,7 @@ class Supervisor(Machine):
         return None
 
     # -- renewal, forced by a change of the desired role --
-    def _renew(self, out: Outbox, pause: Micros = FORCED_RENEWAL_DELAY) -> Generator[Any, Any, None]:
+    def _renew(self, out: Outbox, pause: Micros = FORCED_RENEWAL_DELAY) -> Generator[Any, Any]:
         """Renew the certificate until it has the expected role, backing off after each failure (ca/renewer.go).
 
         The role manager writes a demoted node's role only when the node object next changes, or after 5 s. If the
@@ -302,7 +302,7 @@ class Supervisor(Machine):
                 manager = self._pick_after_failure(manager, out)
         raise error
 
-    def _verify_issuer(self, certificate: Certificate, manager: str, out: Outbox) -> Generator[Any, Any, None]:
+    def _verify_issuer(self, certificate: Certificate, manager: str, out: Outbox) -> Generator[Any, Any]:
         """Check the certificate against the trusted root. If that fails, a worker fetches the current root.
 
         A manager never fetches it (ca/certificates.go `RequestAndSaveNewCertificates`, ca/config.go `updateRootCA`).
@@ -377,7 +377,7 @@ class Supervisor(Machine):
         if self.node.registered and not self._manager_pending:
             self.node.mark_ready()
 
-    def _join_raft(self, identity: Identity, out: Outbox) -> Generator[Any, Any, None]:
+    def _join_raft(self, identity: Identity, out: Outbox) -> Generator[Any, Any]:
         """Listen, so that the leader can dial back, and ask once to join the Raft group (raft.go `joinCluster`)."""
         self.node.manager.listen(out.cause)
         epoch = self._manager_epoch
@@ -421,7 +421,7 @@ class Supervisor(Machine):
         self.node.manager.storage.delete()
         self._save_identity(self.identity._replace(raft_id=0, first=False), out)
 
-    def _manager_ended(self, removed: bool, out: Outbox) -> Generator[Any, Any, None]:
+    def _manager_ended(self, removed: bool, out: Outbox) -> Generator[Any, Any]:
         """Restart a stopped manager, unless a worker certificate arrives first (node.go `superviseManager`).
 
         The node may have been demoted without knowing it yet. If it was `removed` from the Raft group, it requests a
@@ -445,7 +445,7 @@ class Supervisor(Machine):
             out.start(self._shut_down(out))
             out.start(self._manager_ended(True, out))
 
-    def _shut_down(self, out: Outbox) -> Generator[Any, Any, None]:
+    def _shut_down(self, out: Outbox) -> Generator[Any, Any]:
         """Close the connections after a short delay (manager.go `Stop`).
 
         Requests that arrive until then wait for a leader that never comes, and prolong the shutdown. This mostly

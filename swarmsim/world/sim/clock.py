@@ -150,7 +150,7 @@ class ImmediateProcess(simpy.Process):
 
     _ok = True
 
-    def __init__(self, env: SimClock, generator: Generator[simpy.Event, Any, None], name: str) -> None:
+    def __init__(self, env: SimClock, generator: Generator[simpy.Event, Any], name: str) -> None:
         self.env = env
         self.callbacks = []
         generator.__name__ = name  # type: ignore[attr-defined]  # what `Process.name` and `repr` show

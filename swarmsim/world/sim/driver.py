@@ -51,7 +51,7 @@ class EffectFailure(NamedTuple):
 
 
 Performer = Callable[["Driver", Any], simpy.Event]
-Steps = Generator[simpy.Event, Any, None]
+Steps = Generator[simpy.Event, Any]
 Timer = tuple[
     Micros, int, str | None, Micros
 ]  # a plain tuple, for speed: deadline, cause, awaited node, time at which it was set

@@ -458,7 +458,7 @@ class Network:
     def _is_call_to_manager(self, link: NetworkLink, packet: Packet) -> bool:
         return self.backs_off and packet.kind == CALL and link.port == PORT_CONTROL and not _is_for_peer(packet)
 
-    def _retransmit_call(self, link: NetworkLink, packet: Packet) -> Generator[simpy.Event, Any, None]:
+    def _retransmit_call(self, link: NetworkLink, packet: Packet) -> Generator[simpy.Event, Any]:
         """Resend a blocked call at the first retransmission that gets through, if its caller is still waiting."""
         assert self.guard is not None, "a call to a manager without a swarm"
         first_sent_at = self.env.now

@@ -57,7 +57,7 @@ BACKOFF, MAX_BACKOFF, BACKOFF_FACTOR, BACKOFF_JITTER = SECOND, 8 * SECOND, 1.6, 
 #: The capacity of a peer's message queue (transport/peer.go `msgc`).
 QUEUE_LIMIT = 4096
 
-Steps = Generator[simpy.Event, None, None]
+Steps = Generator[simpy.Event]
 
 
 class Peers:

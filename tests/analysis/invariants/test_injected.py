@@ -62,7 +62,7 @@ SUBTLE = {
         TaskWorker,
         "assign",
         "out.cause = cause or out.cause",
-        "task = task.evolve(desired_state=max(task.desired_state, task_state.RUNNING))",
+        "task = task.evolve(desired_state=max(task.desired_state, TaskState.RUNNING))",
     ),
     "assignments-come-late": Slip(Dispatcher, "_schedule_assignments", "ASSIGNMENT_INTERVAL", "20_000_000"),
     "agent-stops-late": Slip(TaskWorker, "_on_task_changed", "else RETRY_DELAY", "else 30 * RETRY_DELAY"),

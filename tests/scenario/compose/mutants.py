@@ -147,6 +147,6 @@ def mutants(draw: st.DrawFn) -> dict[str, Any]:
                 for step in draw(st.sampled_from(PATHS)):
                     source = source[step]
                 owner[path[-1]] = copy.deepcopy(source)
-        except (KeyError, IndexError, TypeError):
+        except KeyError, IndexError, TypeError:
             continue  # an earlier change removed this path
     return data

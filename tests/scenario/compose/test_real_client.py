@@ -81,7 +81,7 @@ def mutant(seed: int) -> Any:
             owner[path[-1]] = rng.choice(_JUNK)
         else:
             del owner[path[-1]]
-    except (KeyError, IndexError, TypeError):
+    except KeyError, IndexError, TypeError:
         pass
     return data
 

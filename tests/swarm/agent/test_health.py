@@ -221,7 +221,7 @@ def run(health: tuple[int, int], seconds: float, **settings: Any) -> Cluster:
     restart = RestartPolicy(RestartCondition.ANY, delay=SECOND)
     cluster = Cluster(describe(1, 1), 1)
 
-    def client() -> Generator[Any, Any, None]:
+    def client() -> Generator[Any, Any]:
         request = CreateService(ServiceSpec("web", TaskSpec(container, restart=restart), Replicated(1)))
         yield from cluster.send(None, request)
 
@@ -262,7 +262,7 @@ def test_a_container_that_ignores_sigterm_is_killed_after_its_grace() -> None:
     cluster = Cluster(describe(1, 1), 1)
     spec = ServiceSpec("web", TaskSpec(container), Replicated(1))
 
-    def client() -> Generator[Any, Any, None]:
+    def client() -> Generator[Any, Any]:
         yield from cluster.send(None, CreateService(spec))
         yield cluster.env.timeout(5 * SECOND)
         yield from cluster.send(None, RemoveService("web"))

@@ -55,7 +55,7 @@ def outcome(name: str, hostile: type[Hostile], seed: int) -> Counterexample | No
             if is_liveness_rule is (violation.step == 0)
             else None
         )
-    except (Panic, RaftError, AssertionError, KeyError):
+    except Panic, RaftError, AssertionError, KeyError:
         pass
     return None
 

@@ -70,7 +70,7 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
     "new-leader-forgets-attempts": (Slip(task_init, "_rebuild_history", "newest_tasks[1:]", "()"),),
     # 6728c5205: a start-first update stops the old task even if the new one has failed.
     "start-first-stops-after-a-failure": (
-        Slip(Updater, "_finish_slot", " and reached.value is task_state.RUNNING", ""),
+        Slip(Updater, "_finish_slot", " and reached.value is TaskState.RUNNING", ""),
     ),
     # 0538dde60: a rollback restores the spec but not its version, so the tasks of the failed update look current.
     "rollback-keeps-the-version": (Slip(update, "_start_rollback", "spec_version=service.previous_spec_version,", ""),),
@@ -85,12 +85,12 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
     ),
     # 69bd6537a: tasks that wait to be started do not count on their node, so a parallel update piles them up.
     "waiting-tasks-are-not-spread": (
-        Slip(node_info, "is_active", "return task", "return task_state.RUNNING <= task"),
-        Slip(NodeInfo, "add_task", "task.desired_state <= task_state.COMPLETE", "is_active(task)"),
+        Slip(node_info, "is_active", "return task", "return TaskState.RUNNING <= task"),
+        Slip(NodeInfo, "add_task", "task.desired_state <= TaskState.COMPLETE", "is_active(task)"),
     ),
     # 3dd8dacfb: a new leader's scheduler counts ended tasks as running, with all their reservations.
     "new-leader-counts-dead-tasks": (
-        Slip(Scheduler, "_load", "task.status.state <= task_state.RUNNING", "task.status.state"),
+        Slip(Scheduler, "_load", "task.status.state <= TaskState.RUNNING", "task.status.state"),
     ),
     # 5f8f5aca2, 8c72dcf44: pending tasks are not tried again when a task ends and frees its resources.
     "freed-resources-go-unnoticed": (
@@ -121,13 +121,11 @@ UPSTREAM: dict[str, tuple[Slip, ...]] = {
     ),
     # e5b310727: a task that is to be removed is never deleted if it ended as COMPLETE.
     "complete-tasks-are-not-reaped": (
-        Slip(task_reaper, "_is_garbage", "state >= task_state.COMPLETE", "state >= task_state.SHUTDOWN"),
+        Slip(task_reaper, "_is_garbage", "state >= TaskState.COMPLETE", "state >= TaskState.SHUTDOWN"),
     ),
     # 2d575efaf: history beyond the limit is deleted as soon as it is asked to stop, while it still runs.
     "running-task-is-reaped": (
-        Slip(
-            task_reaper, "_is_finished", "return state >", "return task.desired_state > task_state.RUNNING or state >"
-        ),
+        Slip(task_reaper, "_is_finished", "return state >", "return task.desired_state > TaskState.RUNNING or state >"),
     ),
 }
 
@@ -157,5 +155,5 @@ RESERVE: dict[str, tuple[Slip, ...]] = {
         Slip(NetworkAllocator, "is_service_allocated", " and is_ingress_needed(service)", ""),
     ),
     # 9d977ce6f: a task that has no node yet when its service is removed is never deleted.
-    "unassigned-tasks-are-not-reaped": (Slip(task_reaper, "_is_garbage", "state < task_state.ASSIGNED or ", ""),),
+    "unassigned-tasks-are-not-reaped": (Slip(task_reaper, "_is_garbage", "state < TaskState.ASSIGNED or ", ""),),
 }

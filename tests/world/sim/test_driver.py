@@ -15,7 +15,7 @@ from swarmsim.world.sim.driver import EffectFailure, make_performer
 from tests.world.sim.world import Script, World, always
 
 A, B = Address("a", "x"), Address("b", "x")
-Waits = Generator[Any, Any, None]
+Waits = Generator[Any, Any]
 
 
 # ---- order of effects ----

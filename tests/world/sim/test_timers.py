@@ -88,7 +88,7 @@ def test_a_timer_may_set_itself_again() -> None:
 def test_timer_that_expires_during_a_wait_fires_after_the_wait() -> None:
     world = World("a")
 
-    def busy(message: Any, out: Outbox) -> Generator[Any, Any, None]:
+    def busy(message: Any, out: Outbox) -> Generator[Any, Any]:
         out.set_timer("tick", 1_000)
         yield out.persist({"k": 1})
 
@@ -103,7 +103,7 @@ def test_timer_that_expired_during_a_wait_can_still_be_moved_or_cancelled() -> N
     """Similarly, Go's select drops the value in a timer's channel when the timer is replaced."""
     world = World("a")
 
-    def busy(message: Any, out: Outbox) -> Generator[Any, Any, None]:
+    def busy(message: Any, out: Outbox) -> Generator[Any, Any]:
         for name in ("cancelled", "moved", "left"):
             out.set_timer(name, 1_000)
         yield out.persist({"k": 1})

@@ -6,9 +6,8 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from swarmsim.api import task_state
 from swarmsim.api.grouping import group_pairs
-from swarmsim.api.states import UPDATE_PAUSED, Availability, NodeState
+from swarmsim.api.states import UPDATE_PAUSED, Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
 from swarmsim.trace.events import NodeChanged, ServiceChanged, TaskChanged
@@ -105,16 +104,16 @@ class ProblemDescriber:
     def _task_state(self, slot: TrackedSlot, service: ServiceChanged, task: TaskChanged) -> str:
         state = task.now.name
         explanation = self._unplaced.get(task.task) or task.error
-        if task.now is task_state.PENDING and not task.node and (task.spec_version or 0) < service.spec_version:
+        if task.now is TaskState.PENDING and not task.node and (task.spec_version or 0) < service.spec_version:
             # scheduler.go `noSuitableNode`: such a task is not queued again, until another manager leads.
             state += " and will not be retried, because its service has changed since"
-        elif task.now < task_state.RUNNING and task.desired is task_state.READY:
+        elif task.now < TaskState.RUNNING and task.desired is TaskState.READY:
             state += ", to start later"
         elif task.node and not self._is_ready(task.node):
             state += f" on {task.node}, which is {self._node_state(task.node)}"
             if service.mode == "replicated-job":  # jobs/orchestrator.go `handleEvent` ignores node events
                 state += ", and a job waits for its node"
-        if task.now < task_state.RUNNING and slot.failure:
+        if task.now < TaskState.RUNNING and slot.failure:
             explanation = explanation or f"the previous task was {slot.failure}"
         return f"{state}: {explanation}" if explanation else state
 
@@ -132,14 +131,14 @@ class ProblemDescriber:
             return ""
         tasks = [task for slot in service.slots.values() for task in slot.tasks.values()]
         for task in (*tasks, *service.unconfirmed_stops.values()):
-            if task.template != event.template or task.now >= task_state.RUNNING:
+            if task.template != event.template or task.now >= TaskState.RUNNING:
                 continue
             where = ""
             if task.task in self._unplaced:
                 where = f"which is {task.now.name}: {self._unplaced[task.task]}"
             elif task.node and not self._is_ready(task.node):
                 where = f"assigned to {task.node}, which is {self._node_state(task.node)}"
-            elif task.node and task.now is task_state.PENDING and task.error:
+            elif task.node and task.now is TaskState.PENDING and task.error:
                 where = f"which is PENDING: {task.error}"
             if where:
                 return f"waits indefinitely for {task.name}, {where}"

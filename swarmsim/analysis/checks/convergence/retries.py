@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections import Counter
 
-from swarmsim.api import task_state
+from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
@@ -53,16 +53,16 @@ class Retries:
 
     def _on_task_changed(self, recorded: Recorded) -> None:
         e: events.TaskChanged = recorded.event
-        if e.task in self.waiting and (e.now is task_state.RUNNING or e.desired >= task_state.SHUTDOWN):
+        if e.task in self.waiting and (e.now is TaskState.RUNNING or e.desired >= TaskState.SHUTDOWN):
             del self.waiting[e.task]
             # A later task may be placed on a node whose loss is not yet noticed. If it fails by itself, it is not lost.
-            if e.desired is task_state.SHUTDOWN and (e.task in self.disturbed or e.now < task_state.RUNNING):
+            if e.desired is TaskState.SHUTDOWN and (e.task in self.disturbed or e.now < TaskState.RUNNING):
                 self.delayed_twice.add(e.service)
-        if e.service not in self._limited or e.now is e.was or e.now not in (task_state.FAILED, task_state.REJECTED):
+        if e.service not in self._limited or e.now is e.was or e.now not in (TaskState.FAILED, TaskState.REJECTED):
             return
         spec = self._limited[e.service]
         self.failures[e.name] += 1
-        if e.was is task_state.RUNNING and e.iteration is None and (spec.ends_alone or self.failures[e.name] == 1):
+        if e.was is TaskState.RUNNING and e.iteration is None and (spec.ends_alone or self.failures[e.name] == 1):
             return  # convergence does not wait for such a service, and the bound always allows for one restart
         if self.failures[e.name] <= spec.max_attempts + 1:
             self.until = max(self.until, recorded.at + spec.restart_delay)

@@ -16,9 +16,8 @@ from collections import Counter
 from collections.abc import Container
 
 from swarmsim.analysis.history.needed_nodes import properties_of
-from swarmsim.api import task_state
 from swarmsim.api.constraints import ConstraintError, matches, parse_constraints
-from swarmsim.api.states import UPDATE_PAUSED, Availability, NodeState
+from swarmsim.api.states import UPDATE_PAUSED, Availability, NodeState, TaskState
 from swarmsim.trace.events import NodeChanged, ServiceChanged, TaskChanged
 from ..violation import SlotKey
 from . import slots as kinds
@@ -63,8 +62,8 @@ class SlotRules:
         for task in slot.tasks.values():
             if task.task in unplaced or (task.node and not self._is_ready(task.node)):
                 return False
-            is_running = task.now is task_state.RUNNING and self._container_of(task) in slot.containers
-            is_failing = is_broken and (slot.follows_failure or task.now > task_state.RUNNING)
+            is_running = task.now is TaskState.RUNNING and self._container_of(task) in slot.containers
+            is_failing = is_broken and (slot.follows_failure or task.now > TaskState.RUNNING)
             if not is_running and not (is_failing and task.template == service.template):
                 return False
         return True
@@ -72,9 +71,9 @@ class SlotRules:
     def _task_problem(self, slot: TrackedSlot, service: ServiceChanged, task: TaskChanged) -> str:
         """Return the kind of problem that a slot's only task has, or "" if it has none."""
         paused = service.mode == "global" and self._is_paused(slot.key)
-        if paused and task.now < task_state.ASSIGNED:
+        if paused and task.now < TaskState.ASSIGNED:
             return ""  # no task can start on a paused node
-        if task.now is not task_state.RUNNING:
+        if task.now is not TaskState.RUNNING:
             return kinds.NOT_RUNNING
         if task.template != service.template and not paused:
             return kinds.OUTDATED
@@ -106,7 +105,7 @@ class SlotRules:
         # When a node returns, the policy is applied to its last task, with no event (global.go `reconcileOneNode`).
         last = slot.newest
         if last is not None and last.template == service.template:
-            if service.condition == "on-failure" and last.now is task_state.COMPLETE:
+            if service.condition == "on-failure" and last.now is TaskState.COMPLETE:
                 return EXCUSED, kinds.LEFT_EMPTY
             if 0 < service.max_attempts <= self._restarts[slot, last.spec_version]:
                 return EXCUSED, kinds.NO_TASK
@@ -156,7 +155,7 @@ def _judge_job(slot: TrackedSlot, service: ServiceChanged, current: list[TaskCha
 
 def _without_abandoned_updates(tasks: list[TaskChanged], service: ServiceChanged) -> list[TaskChanged]:
     """Leave out the outdated tasks that stay PENDING on a paused node, which global.go `reconcileServices` skips."""
-    return [task for task in tasks if task.now >= task_state.ASSIGNED or task.template == service.template] or tasks
+    return [task for task in tasks if task.now >= TaskState.ASSIGNED or task.template == service.template] or tasks
 
 
 def _meets_constraints(constraints: tuple[str, ...], node: NodeChanged) -> bool:
@@ -188,4 +187,4 @@ def is_running_job(service: TrackedService) -> bool:
     if not service.mode.endswith("job") or not service.counts[FAILING]:
         return False
     unfinished = (slot for slot in service.slots.values() if slot.state == FAILING)
-    return all(any(task.now is task_state.RUNNING for task in slot.tasks.values()) for slot in unfinished)
+    return all(any(task.now is TaskState.RUNNING for task in slot.tasks.values()) for slot in unfinished)

@@ -14,8 +14,7 @@ from collections.abc import Container, Iterable
 from operator import attrgetter
 
 from swarmsim.analysis.history.members import GoneMembers
-from swarmsim.api import task_state
-from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
@@ -29,7 +28,7 @@ from .slots import EXCUSED, FAILING, UNUSED, SlotVersion, TrackedService, Tracke
 
 #: Returns the fields of a `ServiceChanged` that determine what is required of each slot.
 _requirements = attrgetter("mode", "spec_version", "template", "constraints", "condition", "iteration", "ends_alone")
-_OWN_ENDS = (task_state.COMPLETE, task_state.FAILED, task_state.REJECTED)
+_OWN_ENDS = (TaskState.COMPLETE, TaskState.FAILED, TaskState.REJECTED)
 
 
 class ConvergenceWatch:
@@ -270,20 +269,20 @@ class ConvergenceWatch:
             slot.newest = e
         slot.changed = recorded
 
-        if e.action == "CREATE" and e.now >= task_state.RUNNING:  # it ran before the run began
+        if e.action == "CREATE" and e.now >= TaskState.RUNNING:  # it ran before the run began
             slot.service.interrupted.pop(slot, None)
         if e.now is not e.was:
             self.unplaced.pop(e.task, None)
-            if e.now is task_state.RUNNING:
+            if e.now is TaskState.RUNNING:
                 slot.service.interrupted.pop(slot, None)
-            elif e.now is task_state.REJECTED:
+            elif e.now is TaskState.REJECTED:
                 slot.service.interrupted[slot] = None
-            elif e.now is task_state.PREPARING and e.node in self._address_errors:
+            elif e.now is TaskState.PREPARING and e.node in self._address_errors:
                 self.unplaced[e.task] = self._address_errors[e.node]
-        if e.now > task_state.RUNNING:
+        if e.now > TaskState.RUNNING:
             self._on_task_ended(slot, recorded)
 
-        if e.action == "REMOVE" or e.desired >= task_state.SHUTDOWN:
+        if e.action == "REMOVE" or e.desired >= TaskState.SHUTDOWN:
             self._on_task_unwanted(slot, e)
         else:
             slot.tasks[e.task] = e
@@ -296,27 +295,27 @@ class ConvergenceWatch:
         """Record the result of a task that is in a final state. Such a task may be written several times."""
         e: events.TaskChanged = recorded.event
         slot.had_task_end = True
-        is_stop_requested = e.desired > task_state.COMPLETE
+        is_stop_requested = e.desired > TaskState.COMPLETE
         if e.now is not e.was and not is_stop_requested:
             self.last_incident = recorded.at
         if e.error:
             slot.failure = f"{e.now.name}: {e.error}"
-        if e.now is task_state.COMPLETE and e.iteration is not None:
+        if e.now is TaskState.COMPLETE and e.iteration is not None:
             # A task of an earlier iteration may be reported late.
             slot.completed_iteration = max(e.iteration, slot.completed_iteration or 0)
 
     def _on_task_unwanted(self, slot: TrackedSlot, e: events.TaskChanged) -> None:
         """Take a task out of its slot, because the managers have deleted it or told it to stop."""
-        if e.desired is task_state.REMOVE and e.task in slot.tasks:
+        if e.desired is TaskState.REMOVE and e.task in slot.tasks:
             slot.removed = True
         slot.tasks.pop(e.task, None)
         self.unplaced.pop(e.task, None)
-        if e.now < task_state.ASSIGNED and e.desired is task_state.SHUTDOWN:
+        if e.now < TaskState.ASSIGNED and e.desired is TaskState.SHUTDOWN:
             slot.had_task_end = True  # no agent will ever report its end
 
         is_deleted = e.action == "REMOVE"
-        has_not_started = e.now < task_state.RUNNING
-        if has_not_started and is_deleted and e.desired <= task_state.RUNNING:
+        has_not_started = e.now < TaskState.RUNNING
+        if has_not_started and is_deleted and e.desired <= TaskState.RUNNING:
             slot.service.deleted_task = e.name
         if has_not_started and not is_deleted:
             slot.service.unconfirmed_stops[e.task] = e

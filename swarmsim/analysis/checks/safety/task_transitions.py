@@ -19,7 +19,6 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from swarmsim.api import task_state
 from swarmsim.api.states import TRANSITIONS, Component, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import StateRestored, StoreTurnedBack, TaskChanged
@@ -29,7 +28,7 @@ from ..violation import Violation
 
 MAX_VIOLATIONS = 10
 
-_NEVER_RAN_OR_ENDED = frozenset(s for s in TaskState if s < task_state.ASSIGNED or s > task_state.RUNNING)
+_NEVER_RAN_OR_ENDED = frozenset(s for s in TaskState if s < TaskState.ASSIGNED or s > TaskState.RUNNING)
 #: The components that may create tasks.
 CREATORS = frozenset({Component.ORCHESTRATOR})
 #: The states in which each component may delete a task. Orchestrators delete even running tasks of dead slots.
@@ -84,7 +83,7 @@ class TaskTransitions:
         if e.action == "UPDATE":
             problem = self._check_update(e)
             self._tasks[e.task] = (e.now, e.desired)
-            if e.now < task_state.ASSIGNED and e.desired > task_state.RUNNING:
+            if e.now < TaskState.ASSIGNED and e.desired > TaskState.RUNNING:
                 self._queued_for_reaper[e.task] = None
         elif e.action == "CREATE":
             problem = self._check_create(e)
@@ -104,7 +103,7 @@ class TaskTransitions:
             return Breach("ids are unique", f"the id {e.task} is used a second time")
         if not e.service:
             return Breach("a task has a service", f"{_component_name(e)} created it without a service")
-        if e.component not in CREATORS or e.now is not task_state.NEW:
+        if e.component not in CREATORS or e.now is not TaskState.NEW:
             return Breach("orchestrators create tasks in NEW", f"{_component_name(e)} created a task in {e.now.name}")
         return None
 
@@ -121,18 +120,18 @@ class TaskTransitions:
             if e.now < was and not allowed:
                 text = f"its state went back from {was.name} to {e.now.name} ({_component_name(e)})"
                 return Breach("the state only moves forward", text)
-            if e.now is task_state.REMOVE:
+            if e.now is TaskState.REMOVE:
                 text = f"{_component_name(e)} set its state to REMOVE, which is valid only as a desired state"
                 return Breach("REMOVE is only a desired state", text)
             if not allowed:
                 move = f"moved it from {was.name} to {e.now.name}"
                 text = f"{_component_name(e)} {move}, a transition that belongs to another component"
                 return Breach("each transition has one owner", text)
-            if e.component is Component.ENFORCER and desired >= task_state.SHUTDOWN:
+            if e.component is Component.ENFORCER and desired >= TaskState.SHUTDOWN:
                 text = f"{_component_name(e)} rejected it although its desired state was already {desired.name}"
                 return Breach("a stopped task is not rejected", text)
             # A task can be shut down, rejected or orphaned before it has a node.
-            if task_state.ASSIGNED <= e.now < task_state.REJECTED and not e.node and e.now is not task_state.SHUTDOWN:
+            if TaskState.ASSIGNED <= e.now < TaskState.REJECTED and not e.node and e.now is not TaskState.SHUTDOWN:
                 return Breach("an assigned task has a node", f"it is {e.now.name} without a node")
         if e.desired < desired:
             text = f"its desired state went back from {desired.name} to {e.desired.name} ({_component_name(e)})"

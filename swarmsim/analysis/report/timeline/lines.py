@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass, field, replace
 from itertools import groupby
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.logs import LogOverwrite
@@ -39,7 +39,6 @@ from .notes import (
     TaskStopped,
 )
 
-T = TypeVar("T")
 GroupKey = tuple[type, int, str]  # note kind, root cause, note key
 
 #: Similar notes within this time go on one line.
@@ -68,7 +67,7 @@ _BEGIN_AN_EPISODE = (FaultNote, StepNote, ev.FaultEnded, MissedDeadline)
 
 
 @dataclass(eq=False)
-class NoteGroup(Generic[T]):
+class NoteGroup[T]:
     """The notes that make up one line."""
 
     notes: list[Note[T]]

@@ -8,24 +8,22 @@ fact; all other kinds are defined here. `collect` and `task_notes` create the no
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded, Trace
 
-T_co = TypeVar("T_co", covariant=True)
-
 #: The root of notes that can go on one line whatever caused them. No event has this sequence number.
 ANY_ROOT = 0
 
 
-class Note(NamedTuple, Generic[T_co]):
+class Note[T](NamedTuple):
     """One fact to report. Notes can go on one line if they have the same class of fact, root and key."""
 
     at: Micros
     seq: int
-    fact: T_co
+    fact: T
     #: The sequence number of the root cause: the event at the start of the chain of causes.
     root: int = ANY_ROOT
     key: str = ""

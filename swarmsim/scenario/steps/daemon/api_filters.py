@@ -49,7 +49,7 @@ class Filters:
     def __init__(self, query: Query, known: Collection[str] | None) -> None:
         try:
             data = json.loads(query.get("filters") or "{}") or {}
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             raise invalid("invalid filter") from None
         if not isinstance(data, dict):
             raise invalid("invalid filter")
@@ -99,5 +99,5 @@ class Filters:
 def _search(pattern: str, text: str) -> bool:
     try:
         return re.search(pattern, text) is not None
-    except (re.error, RecursionError, OverflowError):
+    except re.error, RecursionError, OverflowError:
         return False

@@ -12,10 +12,10 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Mapping
 from typing import Any, NamedTuple
 
-from swarmsim.api import task_state
 from swarmsim.api.ids import by_id
 from swarmsim.api.messages import Committed
 from swarmsim.api.objects import Endpoint, Network, NetworkAttachment, Node, Service, Task
+from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.machine import Address, Handler, Machine, Outbox
 from swarmsim.swarm.store import MemoryStore, Transaction
@@ -35,7 +35,7 @@ from .ports import (
 RETRY_INTERVAL: Micros = 300_000_000  # network.go `retryInterval`
 ALLOCATED_MESSAGE = "pending task scheduling"  # allocator.go `allocatedStatusMessage`
 
-Work = Generator[Any, Any, None]
+Work = Generator[Any, Any]
 #: A part of a commit's handling that may write: (method, the object or node ID to pass to it, cause).
 Step = tuple[Callable[[Any, int, Outbox], Work], Any, int]
 
@@ -117,7 +117,7 @@ class Allocator(Machine):
         yield from self._allocate_networks(dict.fromkeys(sorted(self.store.networks), out.cause), out)
         yield from self._allocate_nodes(sorted(self.store.nodes), out.cause, out)
         yield from self._allocate_services(dict.fromkeys(sorted(self.store.services), out.cause), out)
-        for task in by_id(task for task in self.store.tasks.values() if task.status.state < task_state.PENDING):
+        for task in by_id(task for task in self.store.tasks.values() if task.status.state < TaskState.PENDING):
             self._pending_tasks[task.id] = out.cause
         yield from self._finish_commit(out)
 
@@ -131,7 +131,7 @@ class Allocator(Machine):
         for service in self.store.services.values():
             self.networks.restore_service(service)
         for task in self.store.tasks.values():
-            if task.status.state <= task_state.RUNNING:
+            if task.status.state <= TaskState.RUNNING:
                 self._restore_attachments(("task", task.id), task.networks)
                 self._add_to_node(task)
 
@@ -347,7 +347,7 @@ class Allocator(Machine):
             if latest is None:
                 return
             task = latest
-        if removed or task.status.state > task_state.RUNNING:
+        if removed or task.status.state > TaskState.RUNNING:
             self._forget_task(task, cause)
             placement = self._on_node.pop(task.id, None)
             loses_network = placement is not None and self._remove_from_node(*placement)
@@ -358,7 +358,7 @@ class Allocator(Machine):
             gains_network = self._add_to_node(task)
             if gains_network or self._node_lacks_address(task.node_id):
                 todo.append((self._node_changed, task.node_id, cause))
-        if task.status.state >= task_state.PENDING:
+        if task.status.state >= TaskState.PENDING:
             self._pending_tasks.pop(task.id, None)
             self.unallocated_tasks.pop(task.id, None)
         else:
@@ -487,8 +487,8 @@ class Allocator(Machine):
         def change(tx: Transaction) -> None:
             current: Task = _existing(tx, Task, allocation.task.id)
             status = current.status
-            if status.state < task_state.PENDING:
-                status = status.evolve(state=task_state.PENDING, message=ALLOCATED_MESSAGE, timestamp=out.now)
+            if status.state < TaskState.PENDING:
+                status = status.evolve(state=TaskState.PENDING, message=ALLOCATED_MESSAGE, timestamp=out.now)
             new = current.evolve(networks=allocation.networks, endpoint=allocation.endpoint, status=status)
             tx.update(new, allocation.cause)
 

@@ -8,7 +8,7 @@ from SwarmKit instead (`refetch`).
 from __future__ import annotations
 
 from collections.abc import Callable, Generator
-from typing import Any, TypeVar
+from typing import Any
 
 from swarmsim.api.objects import Cluster, Config, Network, Node, Secret, Service, Task, Volume
 from swarmsim.errors import ApiError, EngineError
@@ -19,7 +19,6 @@ from swarmsim.swarm.store.memory_store import UNIQUELY_NAMED_KINDS, MemoryStore
 RequestHandlers = dict[type, Callable[[Any, Outbox], Any]]
 #: A generator that waits for a commit, and then returns the response.
 PendingResponse = Generator[Any, Any, Any]
-T = TypeVar("T")
 
 #: Each type of object, by its name in requests and messages.
 KINDS = {kind.__name__.lower(): kind for kind in (Service, Node, Task, Network, Secret, Config, Cluster, Volume)}
@@ -33,7 +32,7 @@ def not_found(kind: type, reference: str) -> ApiError:
     return ApiError("NotFound", f"{kind.__name__.lower()} {reference} not found")
 
 
-def find(store: MemoryStore, kind: type[T], reference: str) -> T:
+def find[T](store: MemoryStore, kind: type[T], reference: str) -> T:
     """Return the object with this ID, name or ID prefix. Raise `EngineError` if none or several match.
 
     Names are case-sensitive: the store's index ignores case, but the API filters its results again.
@@ -53,7 +52,7 @@ def find(store: MemoryStore, kind: type[T], reference: str) -> T:
     return matches[0]
 
 
-def refetch(tx: Any, kind: type[T], id: str, reference: str) -> T:
+def refetch[T](tx: Any, kind: type[T], id: str, reference: str) -> T:
     """Read an object again inside a transaction. Raise `ApiError` if it was deleted in the meantime."""
     match: T | None = tx.get(kind, id)
     if match is None:
@@ -61,7 +60,7 @@ def refetch(tx: Any, kind: type[T], id: str, reference: str) -> T:
     return match
 
 
-def _find_by_name(store: MemoryStore, kind: type[T], reference: str) -> list[T]:
+def _find_by_name[T](store: MemoryStore, kind: type[T], reference: str) -> list[T]:
     if kind in UNIQUELY_NAMED_KINDS:
         match = store.by_name(kind, reference)
         return [] if match is None or match.name != reference else [match]

@@ -76,7 +76,7 @@ class ControlApi(Machine):
         out.start(self._answer(call, out))
         return None
 
-    def _answer(self, call: Call, out: Outbox) -> Generator[Any, Any, None]:
+    def _answer(self, call: Call, out: Outbox) -> Generator[Any, Any]:
         request = call.request.request if type(call.request) is m.Forwarded else call.request
         handler = self._handlers.get(type(request))
         try:

@@ -134,7 +134,7 @@ class Dispatcher(Machine):
             if not session.skips_heartbeats:
                 self._set_heartbeat_timer(session, out)
 
-    def _mark_unknown(self, out: Outbox) -> Generator[Any, Any, None]:
+    def _mark_unknown(self, out: Outbox) -> Generator[Any, Any]:
         """Mark nodes UNKNOWN, except DOWN ones, whose 24 h orphan timer restarts (dispatcher.go `markNodesUnknown`)."""
         nodes = list(self.store.nodes.values())
         yield out.batch([unknown_change(node.id) for node in nodes if node.status.state != NodeState.DOWN])
@@ -330,7 +330,7 @@ class Dispatcher(Machine):
         else:
             out.set_timer("batch", BATCH_INTERVAL - (out.now - self._batch_phase) % BATCH_INTERVAL)
 
-    def _flush(self, out: Outbox) -> Generator[Any, Any, None]:
+    def _flush(self, out: Outbox) -> Generator[Any, Any]:
         """Write the collected reports in one batch, then answer the registrations that waited for it."""
         self._flushing = True
         statuses, self._statuses = self._statuses, {}
@@ -386,7 +386,7 @@ class Dispatcher(Machine):
         self.down[node_id] = None
         out.set_timer(("orphan", node_id), ORPHAN_AFTER, awaits=host or None)
 
-    def _orphan(self, node_id: str, out: Outbox) -> Generator[Any, Any, None]:
+    def _orphan(self, node_id: str, out: Outbox) -> Generator[Any, Any]:
         """Mark the tasks of a node that has been DOWN for 24 h as orphaned (dispatcher.go `moveTasksToOrphaned`)."""
         self.down.pop(node_id, None)
         yield out.batch([orphaned_change(task.id) for task in self.store.tasks_on_node(node_id)])

@@ -9,7 +9,7 @@ from __future__ import annotations
 import inspect
 import sys
 from collections.abc import Callable, Generator, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 from swarmsim.api.messages import CreateService, GetNetwork, RemoveService, UpdateNode, UpdateService
 from swarmsim.api.objects import Node, Service
@@ -21,8 +21,7 @@ from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.events import RequestRefused
 from ..controlapi import ControlApi
 
-T = TypeVar("T")
-Command = Generator[Any, Any, T]
+type Command[T] = Generator[Any, Any, T]
 Request = CreateService | UpdateService | RemoveService | UpdateNode
 
 
@@ -129,7 +128,7 @@ class ComponentApi:
         # Only the stored object has the version of the commit, which a further call needs.
         return self.control_api.store.get(type(written), written.id) or written
 
-    def _track(self, name: str, call: Command[T]) -> Command[T]:
+    def _track[T](self, name: str, call: Command[T]) -> Command[T]:
         text = f"`{self.component}`: this call does nothing; write `yield from self.api.{name}(...)`"
         self._calls[call] = ComponentMisuse.in_frame(sys._getframe(2), text)
         return call

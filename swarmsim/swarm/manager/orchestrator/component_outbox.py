@@ -55,7 +55,7 @@ class ComponentOutbox:
             watched.__name__ = handler.__name__  # type: ignore[attr-defined]  # the name of its SimPy process
             self._out.start(watched)
 
-    def _watch(self, handler: Generator[Any, Any, Any]) -> Generator[Any, Any, None]:
+    def _watch(self, handler: Generator[Any, Any, Any]) -> Generator[Any, Any]:
         value, error = None, None
         try:
             while True:

@@ -17,10 +17,10 @@ A task's states are ordered, and those after RUNNING mean that it has ended.
 
 from __future__ import annotations
 
-from swarmsim.api import task_state
 from swarmsim.api.ids import by_id, new_id
 from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.specs import NO_RESOURCES, PublishMode, Replicated
+from swarmsim.api.states import TaskState
 from swarmsim.machine import Outbox
 from swarmsim.swarm.store import MemoryStore, Transaction
 from swarmsim.swarm.store.actions import REMOVE, Change
@@ -89,7 +89,7 @@ class ReplicatedOrchestrator(EventLoop):
 
     def _note_task(self, change: Change) -> None:
         task: Task = change.new
-        if task.desired_state > task_state.RUNNING:
+        if task.desired_state > TaskState.RUNNING:
             return
         if change.kind is not REMOVE:
             self._check_task(task, change.cause)
@@ -100,9 +100,9 @@ class ReplicatedOrchestrator(EventLoop):
 
     def _check_task(self, task: Task, cause: int) -> None:
         """Queue a restart if a task should run but has ended or is on an invalid node (tasks.go `handleTaskChange`)."""
-        if task.desired_state > task_state.RUNNING:
+        if task.desired_state > TaskState.RUNNING:
             return
-        has_ended = task.status.state > task_state.RUNNING
+        has_ended = task.status.state > TaskState.RUNNING
         needs_restart = has_ended or (task.node_id and is_invalid_node(self.store.nodes.get(task.node_id)))
         if needs_restart and is_replicated(self.store.services.get(task.service_id)):
             self._to_restart.setdefault(task.id, cause)
@@ -111,7 +111,7 @@ class ReplicatedOrchestrator(EventLoop):
         node: Node = change.new
         if change.kind is not REMOVE and not is_invalid_node(node):
             return
-        tasks = [task for task in self.store.tasks_on_node(node.id) if task.desired_state <= task_state.RUNNING]
+        tasks = [task for task in self.store.tasks_on_node(node.id) if task.desired_state <= TaskState.RUNNING]
         # If the replacements may compete for resources, the order decides which one wins. SwarmKit's order is by ID.
         if any(_needs_resources(task) for task in tasks):
             tasks = by_id(tasks)
@@ -136,7 +136,7 @@ class ReplicatedOrchestrator(EventLoop):
 
         def service_to_restart(tx: Transaction, task: Task) -> Service | None:
             service: Service | None = tx.get(Service, task.service_id)
-            return service if task.desired_state <= task_state.RUNNING and is_replicated(service) else None
+            return service if task.desired_state <= TaskState.RUNNING and is_replicated(service) else None
 
         waiting, self._to_restart = self._to_restart, {}
         events: PendingEvents = []
@@ -164,7 +164,7 @@ class ReplicatedOrchestrator(EventLoop):
             yield from self.updates.update(service, order[: mode.replicas], out)
             surplus = [task for slot in order[mode.replicas :] for task in slot]
             changes = _delete_slots(dead, cause)
-            changes += [set_desired_state(task.id, task_state.REMOVE, cause) for task in surplus]
+            changes += [set_desired_state(task.id, TaskState.REMOVE, cause) for task in surplus]
             yield from commit_changes(changes, cause, out)
         else:
             yield from commit_changes(_delete_slots(dead, cause), cause, out)

@@ -13,7 +13,7 @@ from typing import Any
 from swarmsim.errors import ApiError
 from swarmsim.machine import Outbox
 
-Work = Generator[Any, Any, None]
+Work = Generator[Any, Any]
 
 
 class Signal:

@@ -7,14 +7,13 @@ and a replicated job from 0. A global service has one slot per node.
 from __future__ import annotations
 
 from random import Random
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from swarmsim.api.objects import Service, Task
 from swarmsim.api.states import TaskState
 from .task import is_global, is_global_job
 
 Slot = list[Task]
-T = TypeVar("T")
 
 
 class SlotTuple(NamedTuple):
@@ -37,7 +36,7 @@ def by_slot(tasks: list[Task]) -> dict[int, Slot]:
     return slots
 
 
-def shuffled(items: list[T], rng: Random) -> list[T]:
+def shuffled[T](items: list[T], rng: Random) -> list[T]:
     """Return a shuffled copy, which models iterating over a Go map with random IDs as keys."""
     order = list(items)
     rng.shuffle(order)

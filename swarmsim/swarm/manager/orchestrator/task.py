@@ -10,7 +10,6 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
-from swarmsim.api import task_state
 from swarmsim.api.constraints import Constraint, ConstraintError, node_matches, parse_constraints
 from swarmsim.api.objects import Cluster, Node, Service, Task, TaskStatus
 from swarmsim.api.specs import (
@@ -82,12 +81,12 @@ def new_task(
     """Create a task for a service (task.go `NewTask`). `fields` can set the desired state and job iteration."""
     spec = service.spec
     default_log_driver = cluster.spec.log_driver if cluster is not None else None
-    overrides = {"desired_state": task_state.RUNNING, **fields}
+    overrides = {"desired_state": TaskState.RUNNING, **fields}
     return Task(
         id=id,
         service_id=service.id,
         spec=spec.task,
-        status=TaskStatus(task_state.NEW, "created", timestamp=now),
+        status=TaskStatus(TaskState.NEW, "created", timestamp=now),
         slot=slot,
         node_id=node_id,
         spec_version=service.spec_version,
@@ -131,7 +130,7 @@ def commit_changes(changes: list[StoreChange], cause: int, out: Outbox) -> Work:
 def set_service_tasks_remove(store: MemoryStore, service_id: str, cause: int, out: Outbox) -> Work:
     """Mark all tasks of a deleted service for removal, even old ones (service.go `SetServiceTasksRemove`)."""
     tasks = store.tasks_of_service(service_id)
-    yield from commit_changes([set_desired_state(task.id, task_state.REMOVE, cause) for task in tasks], cause, out)
+    yield from commit_changes([set_desired_state(task.id, TaskState.REMOVE, cause) for task in tasks], cause, out)
 
 
 # -- restart policy --
@@ -161,8 +160,8 @@ def is_task_dirty(service: Service, task: Task, node: Node | None) -> bool:
     desired, actual = service.spec.task, task.spec
     if only_placement_differs(desired, actual) and _node_meets_constraints(desired, node):
         return False
-    has_image = task_state.READY <= task.status.state <= task_state.RUNNING
-    if has_image and task.desired_state <= task_state.RUNNING:
+    has_image = TaskState.READY <= task.status.state <= TaskState.RUNNING
+    if has_image and task.desired_state <= TaskState.RUNNING:
         desired, actual = _without_pull_options(desired), _without_pull_options(actual)
     return desired != actual or service.spec.endpoint != task.endpoint_spec
 

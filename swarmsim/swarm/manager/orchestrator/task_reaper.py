@@ -10,10 +10,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from swarmsim.api import task_state
 from swarmsim.api.messages import Committed
 from swarmsim.api.objects import Cluster, Service, Task
 from swarmsim.api.specs import Global, Replicated
+from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.machine import Address, Handler, Machine, Outbox
 from swarmsim.swarm.store import MemoryStore
@@ -136,12 +136,12 @@ class TaskReaper(Machine):
 def _is_garbage(task: Task) -> bool:
     """Return whether the task is orphaned without a service, or is marked for removal and no agent is running it."""
     state = task.status.state
-    if state >= task_state.ORPHANED and not task.service_id:
+    if state >= TaskState.ORPHANED and not task.service_id:
         return True
-    return task.desired_state is task_state.REMOVE and (state < task_state.ASSIGNED or state >= task_state.COMPLETE)
+    return task.desired_state is TaskState.REMOVE and (state < TaskState.ASSIGNED or state >= TaskState.COMPLETE)
 
 
 def _is_finished(task: Task) -> bool:
     """Return whether the task has ended or will never start."""
     state = task.status.state
-    return state > task_state.RUNNING or (state < task_state.ASSIGNED and task.desired_state > task_state.RUNNING)
+    return state > TaskState.RUNNING or (state < TaskState.ASSIGNED and task.desired_state > TaskState.RUNNING)

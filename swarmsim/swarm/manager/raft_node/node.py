@@ -169,7 +169,7 @@ class RaftNode(ReadyLoop):
             self._term_raised_by = rpc
         self._process_ready(out)
 
-    def _check_candidate(self, src: Address, rpc: Any, out: Outbox) -> Generator[Any, Any, None]:
+    def _check_candidate(self, src: Address, rpc: Any, out: Outbox) -> Generator[Any, Any]:
         """Handle a vote request only if its sender passes a health check in 2 s (raft.go `ProcessRaftMessage`)."""
         cause = out.cause
         try:

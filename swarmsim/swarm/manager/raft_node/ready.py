@@ -75,7 +75,7 @@ class ReadyLoop(ExperimentsLayer):
             raw.campaign()
             self._process_ready(out)
 
-    def _flush(self, ready: Any, writes: dict[Any, Any], out: Outbox) -> Generator[Any, Any, None]:
+    def _flush(self, ready: Any, writes: dict[Any, Any], out: Outbox) -> Generator[Any, Any]:
         """Write a Ready to disk, finish processing it, and then continue the Ready loop."""
         try:
             yield out.persist(writes)
@@ -143,7 +143,7 @@ class ReadyLoop(ExperimentsLayer):
             else:
                 out.send(_raft_address(host), RaftEnvelope(rpc), self.transport)
 
-    def _send_to_unknown(self, rpc: Any, out: Outbox) -> Generator[Any, Any, None]:
+    def _send_to_unknown(self, rpc: Any, out: Outbox) -> Generator[Any, Any]:
         """Ask a peer for the address of a recipient that is not yet in this member's log, then send the message.
 
         Without this, a member could never answer a leader that joined later (transport/transport.go
@@ -176,7 +176,7 @@ class ReadyLoop(ExperimentsLayer):
             why = f"its log ends with index {raw.log.last_index} of term {raw.log.last_term()}"
         out.emit(VoteRefused(self.node, rpc.term, candidate, why, str(rule or "")))
 
-    def _send_snapshot(self, dst: Address, rpc: InstallSnapshot, out: Outbox) -> Generator[Any, Any, None]:
+    def _send_snapshot(self, dst: Address, rpc: InstallSnapshot, out: Outbox) -> Generator[Any, Any]:
         """Send a snapshot and report the outcome to the core, which would otherwise wait forever for a lost one.
 
         Follows transport/peer.go `sendProcessMessage`. A datagram is not acknowledged, so it counts as lost unless the

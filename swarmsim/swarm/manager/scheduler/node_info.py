@@ -10,10 +10,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from swarmsim.api import task_state
 from swarmsim.api.objects import Node, Task
 from swarmsim.api.specs import NO_RESOURCES, PublishMode, Resources
-from swarmsim.api.states import Availability, NodeState
+from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from . import generic_resources as generic
 from .volumes import VolumeSet
@@ -39,7 +38,7 @@ def host_ports(task: Task) -> tuple[HostPort, ...]:
 
 
 def is_active(task: Task) -> bool:
-    return task.desired_state <= task_state.COMPLETE
+    return task.desired_state <= TaskState.COMPLETE
 
 
 def _total_resources(node: Node) -> Resources:
@@ -113,7 +112,7 @@ class NodeInfo:
                 generic.consume(self.generic, task.assigned_generic)
         if task.endpoint is not None and task.endpoint.ports:
             self.host_ports.update(host_ports(task))
-        if task.desired_state <= task_state.COMPLETE:
+        if task.desired_state <= TaskState.COMPLETE:
             self._count(task, 1)
         return True
 

@@ -10,10 +10,9 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from swarmsim.api import task_state
 from swarmsim.api.constraints import Constraint, node_matches, node_properties
 from swarmsim.api.objects import Node, Task
-from swarmsim.api.states import Availability, NodeState
+from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.unmet_constraints import difference
 from swarmsim.api.values import format_size
 from swarmsim.swarm.store import MemoryStore
@@ -72,7 +71,7 @@ def describe_verdicts(verdicts: Sequence[NodeVerdict]) -> list[str]:
 
 
 def _holds_resources(task: Task) -> bool:
-    return task_state.PENDING < task.status.state <= task_state.RUNNING
+    return TaskState.PENDING < task.status.state <= TaskState.RUNNING
 
 
 def _info(node: Node, tasks: Sequence[Task]) -> NodeInfo:
@@ -187,7 +186,7 @@ def explain_pending(store: MemoryStore, service: str) -> list[str]:
     """Return the sentences for the first task of this service that the scheduler has refused, if there is one."""
     tasks = (task for task in store.tasks.values() if task.service_name == service and task.status.err)
     waiting = (
-        task for task in tasks if task.status.state is task_state.PENDING and task.desired_state <= task_state.COMPLETE
+        task for task in tasks if task.status.state is TaskState.PENDING and task.desired_state <= TaskState.COMPLETE
     )
     task = next(waiting, None)
     verdicts = [] if task is None else judge_nodes(task, store)

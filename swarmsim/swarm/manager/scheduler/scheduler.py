@@ -14,11 +14,10 @@ from functools import partial
 from random import Random
 from typing import Any, ClassVar, NamedTuple
 
-from swarmsim.api import task_state
 from swarmsim.api.ids import by_id
 from swarmsim.api.messages import Committed
 from swarmsim.api.objects import Node, Task, TaskStatus, Volume
-from swarmsim.api.states import Availability
+from swarmsim.api.states import Availability, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.errors import ApiError
 from swarmsim.machine import Address, Handler, Machine, Outbox
@@ -44,7 +43,7 @@ MAX_LATENCY: Micros = 1_000_000  # scheduler.go `maxLatency`
 ASSIGNED_MESSAGE = "scheduler assigned task to node"
 CONFIRMED_MESSAGE = "scheduler confirmed task can run on preassigned node"
 
-Work = Generator[Any, Any, None]
+Work = Generator[Any, Any]
 
 
 class Decision(NamedTuple):
@@ -138,10 +137,10 @@ class Scheduler(Machine):
             self.volumes.add_or_update(volume)
         by_node: dict[str, list[Task]] = {}
         for task in by_id(self.store.tasks.values()):  # IDs are random, so older tasks get no priority
-            if not task_state.PENDING <= task.status.state <= task_state.RUNNING:
+            if not TaskState.PENDING <= task.status.state <= TaskState.RUNNING:
                 continue
-            pending = task.status.state == task_state.PENDING
-            if pending and task.desired_state > task_state.COMPLETE:
+            pending = task.status.state == TaskState.PENDING
+            if pending and task.desired_state > TaskState.COMPLETE:
                 continue
             self.tasks[task.id] = task
             self._causes[task.id] = out.cause
@@ -197,11 +196,11 @@ class Scheduler(Machine):
         if change.kind is REMOVE:
             return self._forget(self.tasks.get(task.id, task))
         state = task.status.state
-        if state < task_state.PENDING:
+        if state < TaskState.PENDING:
             return False
-        if state > task_state.RUNNING:
+        if state > TaskState.RUNNING:
             return change.kind is not CREATE and self._task_ended(task, out)
-        if task.node_id and state > task_state.PENDING:
+        if task.node_id and state > TaskState.PENDING:
             self.tasks[task.id] = task
             self.nodes.add_task(task)
             return False
@@ -224,7 +223,7 @@ class Scheduler(Machine):
         tracked = self.tasks.get(task.id)
         if tracked is None:
             return False
-        failed = task.status.state in (task_state.FAILED, task_state.REJECTED)
+        failed = task.status.state in (TaskState.FAILED, TaskState.REJECTED)
         if failed and task.status.state != tracked.status.state and task.id not in self.preassigned:
             self.nodes.task_failed(task, out.now)
         self._forget(tracked)
@@ -257,7 +256,7 @@ class Scheduler(Machine):
                 decisions.append(self._decide_preassigned(task, info, pipeline.process(info), out.now))
         applied, failed = yield from self._apply(decisions, out)
         for decision in applied:
-            if decision.new.status.state == task_state.ASSIGNED:
+            if decision.new.status.state == TaskState.ASSIGNED:
                 self.pending_preassigned.pop(decision.old.id, None)
         for decision in failed:
             self._undo(decision)
@@ -296,7 +295,7 @@ class Scheduler(Machine):
         """
         assert info.ready, f"{task.id} was placed on {info.node.hostname}, which takes no tasks"
         assert task.node_id in ("", info.node.id), f"{task.id} was moved from {task.node_id} to {info.node.id}"
-        status = TaskStatus(task_state.ASSIGNED, message, "", now)
+        status = TaskStatus(TaskState.ASSIGNED, message, "", now)
         if cluster_mounts(task):
             try:
                 task = task.evolve(node_id=info.node.id, volumes=self.volumes.choose(task, info.node))
@@ -431,7 +430,7 @@ class Scheduler(Machine):
         return applied, failed
 
     def _emit_decision(self, decision: Decision, out: Outbox) -> None:
-        if decision.new.status.state == task_state.ASSIGNED:
+        if decision.new.status.state == TaskState.ASSIGNED:
             self._causes.pop(decision.old.id, None)
         event = decision.event
         if event is not None:
@@ -485,8 +484,8 @@ class Scheduler(Machine):
 def _settle_outdated(task: Task, now: Micros) -> Task:
     """Handle an unplaced task with an old spec. If it should stop, mark it SHUTDOWN so it cannot block an update."""
     status = task.status.evolve(timestamp=now)
-    if status.state == task_state.PENDING and task.desired_state >= task_state.SHUTDOWN:
-        status = status.evolve(state=task_state.SHUTDOWN, err="")
+    if status.state == TaskState.PENDING and task.desired_state >= TaskState.SHUTDOWN:
+        status = status.evolve(state=TaskState.SHUTDOWN, err="")
     return task.evolve(status=status)
 
 

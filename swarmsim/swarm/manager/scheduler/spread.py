@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator, Sequence
 from heapq import heappush, heapreplace
 from itertools import islice
 from random import Random
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from swarmsim.api.objects import Task
 from .node_info import NodeInfo
@@ -27,8 +27,6 @@ from .pipeline import PASSED, RefusalCounts, explanation, zero_counts
 from .shared_tree import Candidate, LabelBranch, Leaf
 from .tree import DecisionTree, Rank, pack_rank, unpack_rank
 from .volumes import cluster_mounts
-
-T = TypeVar("T")
 
 #: (penalized failures, tasks of the service, all tasks, number of nodes with this rank)
 RankSummary = tuple[int, int, int, int]
@@ -50,7 +48,7 @@ class Choice(NamedTuple):
     ranks: tuple[RankSummary, ...]
 
 
-def map_order(items: Sequence[T], rng: Random) -> list[T]:
+def map_order[T](items: Sequence[T], rng: Random) -> list[T]:
     """Return the items in the order of Go's `range` over a small map: insertion order, from a random offset.
 
     As in Go, the offset is drawn from at least 8 values, and an offset past the end counts as 0. With fewer than 8

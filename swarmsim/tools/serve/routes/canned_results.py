@@ -185,7 +185,7 @@ async def attach_container(call: DaemonRequest) -> Response:
 async def wait_container(call: DaemonRequest) -> StreamResponse:
     container, condition = find_container(call), call.query.get("condition") or "not-running"
 
-    async def chunks() -> AsyncGenerator[bytes, None]:
+    async def chunks() -> AsyncGenerator[bytes]:
         yield b""
         if container.running or condition != "not-running":
             # Only a wait for `not-running` advances a paused simulation. `docker run --detach` also sends a wait
@@ -319,7 +319,7 @@ async def container_stats(call: DaemonRequest) -> Any:
     if single_sample:
         return _statistics(call, container)
 
-    async def samples() -> AsyncGenerator[bytes, None]:
+    async def samples() -> AsyncGenerator[bytes]:
         yield b""
         yield encode_json(_statistics(call, container))
         while container.running:

@@ -64,7 +64,7 @@ async def stream_events(call: DaemonRequest) -> StreamResponse:
             await call.pacer.wait_for_timestamp(until)
             await queue.put({})  # an empty event ends the stream
 
-    async def lines() -> AsyncGenerator[bytes, None]:
+    async def lines() -> AsyncGenerator[bytes]:
         queue: asyncio.Queue[DaemonEvent] = asyncio.Queue(MAX_BACKLOG)
         past = [] if since is None and until is None else log.past_since(since or 0)
         log.subscribers.append(queue)

@@ -74,7 +74,7 @@ async def container_logs(call: DaemonRequest) -> StreamResponse:
 
 
 def _command_log(call: DaemonRequest, command: ContainerCommand) -> StreamResponse:
-    async def frames() -> AsyncGenerator[bytes, None]:
+    async def frames() -> AsyncGenerator[bytes]:
         yield b""
         if flag(call.query, "follow") and command.process.running:
             await await_exit(call, command.process)
@@ -84,7 +84,7 @@ def _command_log(call: DaemonRequest, command: ContainerCommand) -> StreamRespon
     return _stream(call, frames(), not command.tty)
 
 
-def _stream(call: DaemonRequest, frames: AsyncGenerator[bytes, None], framed: bool) -> StreamResponse:
+def _stream(call: DaemonRequest, frames: AsyncGenerator[bytes], framed: bool) -> StreamResponse:
     kind = "multiplexed" if framed and call.version >= (1, 42) else "raw"
     return StreamResponse(frames, f"application/vnd.docker.{kind}-stream")
 
@@ -122,7 +122,7 @@ def _stream_logs(
                     selected.append((recorded, container))
         return selected
 
-    async def frames() -> AsyncGenerator[bytes, None]:
+    async def frames() -> AsyncGenerator[bytes]:
         lines = select(trace.of(*_LOGGED_EVENTS))
         position, is_last = len(trace), has_ended()
         yield b""

@@ -144,7 +144,7 @@ def created_before(call: DaemonRequest, filters: Filters) -> Micros:
                 limit = int(datetime.fromisoformat(text).timestamp() * 1e9)
             else:
                 limit = call.clock(now) - 1000 * go_duration(text)
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             raise invalid(f'failed to parse value as time or duration: "{text}"') from None
         # `call.clock` maps simulated times to timestamps, so search it for the first time after `limit`.
         return bisect_right(range(now + 1), limit, key=call.clock)

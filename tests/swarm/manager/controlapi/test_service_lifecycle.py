@@ -44,7 +44,7 @@ def web(replicas: int = 4, **behaviour: Any) -> ServiceSpec:
 def send(cluster: Cluster, *requests: Any, via: str | None = None) -> list[Any]:
     answers: list[Any] = []
 
-    def client() -> Generator[Any, Any, None]:
+    def client() -> Generator[Any, Any]:
         for request in requests:
             try:
                 answers.append((yield from cluster.send(via, request)))

@@ -11,7 +11,7 @@ while time.monotonic() < deadline:
     time.sleep(2)
     try:
         service.reload()
-    except (docker.errors.DockerException, OSError):
+    except docker.errors.DockerException, OSError:
         continue
     state = service.attrs.get("UpdateStatus", {}).get("State", "updating")
     if state == "completed":
