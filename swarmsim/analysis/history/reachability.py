@@ -79,7 +79,7 @@ class Reachability:
             hosts = self.nodes.hosts(at)
         for name in hosts:
             graph.add_node(name, up=self.is_up(name, at, port), role=self.nodes.by_name[name].role.at(at).value)
-        groups = self.partitions.at(at).sides(name for name, up in graph.nodes(data="up") if up)
+        groups = self.partitions.at(at).sides(name for name in graph if graph.nodes[name]["up"])
         for sources in groups:
             for targets in groups:
                 if not self.is_blocked(sources[0], targets[0], at, port):

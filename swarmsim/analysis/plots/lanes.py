@@ -123,7 +123,8 @@ def lanes(
         _draw_lane(axes, row, lane, until - since)
         draw_link_faults(axes, row, name, windows)
         if times := thin_out(pre_votes.get(name, ()), until - since, round(style.width_of(axes) * 12)):
-            props = style.marker_props(PRE_VOTE_KEY) | {"zorder": 3, "label": PRE_VOTE_KEY.label}
+            props = style.marker_props(PRE_VOTE_KEY)
+            props |= {"zorder": 3, "label": PRE_VOTE_KEY.label}
             axes.plot([at / 1e6 for at in times], [row + 0.5] * len(times), linestyle="", **props)
     roles = {bar.role for lane in bars.values() for bar in lane}
     has_link_fault = any(w.disturbs_links and name in w.nodes for name in bars for w in windows)

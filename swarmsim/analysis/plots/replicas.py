@@ -271,7 +271,8 @@ def _draw_harm(axes: Axes, row: int, history: History, name: str, end: Micros, k
         labels.append(Label(longest.since, f"{count:,} of {sent:,} requests lost"))
         keys.append(LOST_KEY)
     if starts := [at for at in history.application.starts_without_data.get(name, ()) if at <= end]:
-        props = style.marker_props(NO_DATA_KEY) | {"markersize": 10, "zorder": 5, "label": NO_DATA_KEY.label}
+        props = style.marker_props(NO_DATA_KEY)
+        props |= {"markersize": 10, "zorder": 5, "label": NO_DATA_KEY.label}
         axes.plot([at / 1e6 for at in starts], [row + 0.3] * len(starts), linestyle="", **props)
         labels.append(Label(starts[0], "started without its data", 0.5))
         keys.append(NO_DATA_KEY)

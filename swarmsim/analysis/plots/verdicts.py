@@ -96,7 +96,8 @@ def _draw_bar(axes: Axes, row: VerdictRow, story: Story, y: float) -> set[Legend
     for key, times in marks.items():
         if xs := [x(at) for at in times if at <= story.end]:
             height = y - 0.08 if key is DEADLINE else y
-            props = style.marker_props(key) | {"markersize": 6.5, "clip_on": False, "zorder": 5, "label": key.label}
+            props = style.marker_props(key)
+            props |= {"markersize": 6.5, "clip_on": False, "zorder": 5, "label": key.label}
             axes.plot(xs, [height] * len(xs), linestyle="", **props)
             taken += [(place - 0.06, place + 0.06) for place in xs]
             used.add(key)

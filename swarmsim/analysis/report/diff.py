@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Hashable, Iterator
 from itertools import zip_longest
 from math import isnan
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from swarmsim.api.values import Micros
 from swarmsim.text import align_table, format_seconds, format_timestamp, wrap
@@ -95,7 +95,7 @@ def _index_events(trace: Trace) -> dict[Hashable, Recorded]:
     for recorded in trace.of(*COMPARED_FIELDS):
         kind = type(recorded.event)
         subject_fields, _ = COMPARED_FIELDS[kind]
-        subject = kind, *(getattr(recorded.event, field) for field in subject_fields)
+        subject: tuple[Any, ...] = kind, *(getattr(recorded.event, field) for field in subject_fields)
         previous = index.get((subject, counts[subject]))
         if kind not in _REPEATED or previous is None or _details(previous) != _details(recorded):
             counts[subject] += 1

@@ -76,7 +76,8 @@ def read_deploys(
         path = (*entry.path, "content")
         contents = read_contents(entry.step.content, len(entry.step.deploy), path, problems)
         if name is not None and contents is not None and (contents or _check_files_exist(entry, file, problems)):
-            arguments = _load_arguments(entry.step, name, data, file, env, main_stack) | {"contents": contents}
+            arguments = _load_arguments(entry.step, name, data, file, env, main_stack)
+            arguments["contents"] = contents
             try:
                 deploys[entry.label] = load_stack(**arguments, file=file, lines=problems.line, is_redeploy=True)
             except ScenarioError as error:

@@ -78,8 +78,9 @@ def check_counted_tasks(
     may_scale = may_scale or any(entry.verb in ("scale", "update", "deploy", "create", "api") for entry in timeline)
     conditions = [*((("expect", e.index), e.target) for e in expect), *(((*e.path, "when"), e.when) for e in timeline)]
     for path, events in conditions:
-        is_about_tasks = isinstance(events, EventCondition) and events.is_about_tasks
-        for name in dict(events.accepted).get("name", ()) if is_about_tasks else ():
+        if not (isinstance(events, EventCondition) and events.is_about_tasks):
+            continue
+        for name in dict(events.accepted).get("name", ()):
             service, _, slot = name.partition(".")
             mode = services[service].mode if slot and service in services else None
             if isinstance(mode, Global | GlobalJob) and slot.isdigit():

@@ -477,7 +477,7 @@ def node_class(differences: Iterable[Difference] = ()) -> type[RawNode]:
     unknown = [name for name in names if name not in RULES]
     if unknown:
         raise ValueError(f"no rule named {unknown[0]!r}; choose from {', '.join(RULES)}")
-    return _node_class(classes, names)
+    return _node_class(classes, names)  # type: ignore[arg-type]  # mypy takes a tuple of classes for unhashable
 
 
 @cache

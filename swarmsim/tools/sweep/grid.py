@@ -214,7 +214,8 @@ class SweepPlan:
         unused = tuple(Unused(*fields) for fields in line["unused"])
         downtimes = {name: RunDowntime(*fields) for name, fields in line["downtimes"].items()}
         rare = line["rare"] and {name: RareOutage(*fields) for name, fields in line["rare"].items()}
-        return SweepRun(self._specs[line["variant"]], **line | {"unused": unused, "downtimes": downtimes, "rare": rare})
+        values: dict[str, Any] = {**line, "unused": unused, "downtimes": downtimes, "rare": rare}
+        return SweepRun(self._specs[line["variant"]], **values)
 
     def run(
         self,

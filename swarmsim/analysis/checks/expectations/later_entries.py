@@ -24,6 +24,7 @@ from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.disturbs import Effect
+from swarmsim.trace.recorder import Recorded
 from .. import related
 from ..verdict import BoundExpectation
 
@@ -79,7 +80,8 @@ class LaterEntries:
             if r.event.service == service or r.event.node == node
         ]
         writes = [r for r in self.history.trace.of(events.NodeChanged) if r.event.node == node]
-        causes = (related.root_of(self.history, r.seq) for r in (*exits, *writes) if r.at >= since)
+        changes: list[Recorded] = [*exits, *writes]
+        causes = (related.root_of(self.history, r.seq) for r in changes if r.at >= since)
         return any(cause is not None and cause.at < self.since for cause in causes)
 
     def has_caused_outage(self, service: str, since: Micros) -> bool:

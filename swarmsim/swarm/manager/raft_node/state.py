@@ -205,7 +205,8 @@ def recover(
     options: tuple[type[RawNode], ...] = (StartsEmpty,) if settings.starts_empty else ()
     if settings.latest_configuration:
         options += (UsesLatestConfiguration,)
-    core_class = _core_class(settings.rules, settings.candidate_ticks, settings.backoff, differences, options)
+    # mypy takes a tuple of classes for unhashable.
+    core_class = _core_class(settings.rules, settings.candidate_ticks, settings.backoff, differences, options)  # type: ignore[arg-type]
     return core_class(config, hard_state=recovered.hard_state, snapshot=recovered.snapshot, entries=recovered.entries)
 
 
