@@ -3,7 +3,7 @@
     make bench        (or: python tests/benchmarks/bench.py [--quick] [--only SECTION])
 
 The figures are stored in `figures.json`, from which `make docs` generates docs/reference/benchmarks.md. A full run
-takes about twenty minutes and needs the docker CLI, and no figure passes or fails. `make clean bench PYTHON=python3.14`
+takes about twenty minutes and needs the docker CLI, and no figure passes or fails. `make clean bench PYTHON=python3.16`
 uses another interpreter. To compare two versions of swarmsim on a machine whose speed varies, alternate between them.
 """
 
