@@ -7,7 +7,7 @@ orchestrator, and its *slot* is its position in the service (1..replicas), which
 is a member of the swarm, with the role *manager* or *worker*, and a *host* is the simulated computer that it runs on. A
 *session* is an agent's connection to the dispatcher, which sends it *assignments*: the tasks that the node must run.
 
-- Data: `specs`, `objects`, `states` (enums and task transitions), `ids`, `records` (a decorator).
+- Data: `specs`, `objects`, `states` (enums and task transitions), `ids`, `records` (a decorator), `json_input`.
 - Messages and commands: `messages` (between machines), `engine` (to containers), `csi` (to storage drivers).
 - Parsing: `values` (durations and sizes), `constraints`, `image_names`, `behaviour` (`x-sim`), `empty_values`.
 - Shared rules: `health`, `heartbeat`, `mounts`, `volume_queue`, `container_checks`, `ipam_checks`, `spec_values`.

@@ -27,6 +27,7 @@ from typing import Any, NamedTuple
 
 from swarmsim.advice.findings.protections import CONSTRAINTS, ORDER, PARALLELISM, Settings, lost_protections
 from swarmsim.api.grouping import group_pairs
+from swarmsim.api.json_input import parse_json
 from swarmsim.errors import InputError
 from swarmsim.files import UndecodableText, decode_text, read_bytes
 from swarmsim.scenario.compose.findings import Cause
@@ -186,7 +187,7 @@ def read_baseline(path: str) -> Baseline | None:
         text = decode_text(read_bytes(path)).lstrip("\ufeff")
         if not text.strip():
             return None
-        report = json.loads(text)
+        report = parse_json(text)
         places = DataPlaces.from_json(report["data_places"]) if "data_places" in report else None
         kinds = report.get("failure_kinds", list(_FIRST_KINDS if "entry_points" in report else _FIRST_KINDS[:-2]))
         if not isinstance(kinds, list) or not kinds:

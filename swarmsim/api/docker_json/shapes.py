@@ -17,6 +17,7 @@ import math
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+from swarmsim.api.json_input import InputDecoder
 from swarmsim.errors import EngineError
 
 Json = dict[str, Any]
@@ -81,7 +82,7 @@ def parse_body(raw: bytes) -> Any:
     if not text:
         return {}
     try:
-        value, end = json.JSONDecoder(parse_constant=_reject_constant).raw_decode(text)
+        value, end = InputDecoder(parse_constant=_reject_constant).raw_decode(text)
     except json.JSONDecodeError as error:
         if error.pos >= len(text) or error.msg.startswith("Unterminated"):
             raise InvalidJson("invalid JSON: unexpected EOF") from None

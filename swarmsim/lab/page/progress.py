@@ -15,6 +15,7 @@ from typing import Any
 
 from pydantic import BaseModel
 
+from swarmsim.api.json_input import parse_json
 from swarmsim.files import read_bytes, replace_file
 
 
@@ -49,6 +50,6 @@ class ProgressFolder:
 
 def _read(file: Path) -> _Item | None:
     try:
-        return _Item.model_validate(json.loads(read_bytes(file)))
+        return _Item.model_validate(parse_json(read_bytes(file)))
     except OSError, ValueError, RecursionError:
         return None

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from starlette.responses import HTMLResponse, Response
 
+from swarmsim.api.json_input import parse_json
 from swarmsim.errors import SwarmsimError
 from swarmsim.tools.play.server import ExtraRoute
 from . import codemirror
@@ -62,7 +63,7 @@ def lab_routes(workers: WorkerProcesses) -> list[ExtraRoute]:
 
 def _answer(function: Callable[..., object], body: bytes) -> Response:
     try:
-        answer = {"answer": function(*json.loads(body))}
+        answer = {"answer": function(*parse_json(body))}
     except (SwarmsimError, OSError, ValueError, TypeError, RecursionError) as error:
         answer = {"failure": str(error)}
     return Response(json.dumps(answer), media_type="application/json")

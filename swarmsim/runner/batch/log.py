@@ -19,6 +19,7 @@ from collections.abc import Callable, Hashable, Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
+from swarmsim.api.json_input import parse_json
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import limited_lines
 from swarmsim.scenario.files.hidden_values import with_placeholders
@@ -181,7 +182,7 @@ def _without_cluster(subject: Any) -> Any:
 
 def _parse_line(text: bytes) -> Json | None:
     try:
-        line = json.loads(text)
+        line = parse_json(text)
     except ValueError, RecursionError:
         return None
     return line if isinstance(line, dict) else None

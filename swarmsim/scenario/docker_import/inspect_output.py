@@ -20,6 +20,7 @@ from typing import Any, NamedTuple, NoReturn
 
 from swarmsim.api.docker_json import responses
 from swarmsim.api.docker_json.shapes import IntegerType, Json, Map, Mismatch, read_all
+from swarmsim.api.json_input import InputDecoder
 from swarmsim.errors import InputError, Problem, ScenarioError
 from swarmsim.text import describe_value, shell_path, shell_quote
 from ..compose.reader import MAX_BYTES, STANDARD_INPUT, KeyPath, line_in, parse_yaml, read_text
@@ -201,7 +202,7 @@ def reject_pasted_output(text: str, file: str) -> None:
 def _documents(text: str, file: str) -> list[_Document]:
     """Split the text into JSON documents. If that fails, as for JSON with comments, parse all of it as YAML."""
     documents: list[_Document] = []
-    decoder = json.JSONDecoder(parse_float=_number)
+    decoder = InputDecoder(parse_float=_number)
     start = end = 0  # the position of the latest document in the text
     lines_before = 0
     while (noise := _TERMINAL_NOISE.match(text, end)) and noise.end() < len(text):

@@ -29,6 +29,7 @@ from swarmsim.analysis.web.data import run_data
 from swarmsim.analysis.web.pace import initial_pace
 from swarmsim.analysis.web.recording import Recording
 from swarmsim.analysis.web.updates import LiveUpdates
+from swarmsim.api.json_input import parse_json
 from swarmsim.errors import ScenarioError, SwarmsimError
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.progress import EntryState
@@ -155,7 +156,7 @@ class Viewer:
 
 def answer_json(handle: Callable[[Any], Answer], text: str | bytes) -> str:
     try:
-        request = json.loads(text)
+        request = parse_json(text)
     except ValueError, RecursionError:
         request = None
     return json.dumps(handle(request), separators=(",", ":"), check_circular=False)

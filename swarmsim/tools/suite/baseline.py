@@ -33,6 +33,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from swarmsim.analysis.history.uptime import format_uptime
+from swarmsim.api.json_input import parse_json
 from swarmsim.errors import SwarmsimError, relative_path
 from swarmsim.files import UndecodableText, decode_text, read_bytes
 from swarmsim.text import describe_value, format_length, join_and
@@ -303,7 +304,7 @@ def read_baseline(path: str) -> Baseline | None:
     if not text.strip():
         return None
     try:
-        keys = json.loads(text)
+        keys = parse_json(text)
     except json.JSONDecodeError as error:
         # Suggest deleting only a damaged baseline. Any other file was probably named by mistake.
         advice = _ADVICE_DELETE if '"seconds short"' in text else _ADVICE_OTHER_FILE

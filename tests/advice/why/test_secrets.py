@@ -191,7 +191,7 @@ def test_the_error_of_docker_info_is_masked(ask: Ask) -> None:
 
 
 def test_a_dump_is_refused_for_its_own_limits(ask: Ask) -> None:
-    Path("deep.json").write_text('{"Spec": ' + "[" * 50_000 + "]" * 50_000 + "}")
+    Path("deep.json").write_text('{"Spec": ' + "[" * 5_000 + "]" * 5_000 + "}")
     with open("large.json", "wb") as file:
         file.truncate(inspect_output.MAX_JSON_BYTES + 1)
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Collection, Mapping
 
+from swarmsim.api.json_input import parse_json
 from swarmsim.errors import EngineError
 
 Query = Mapping[str, str]
@@ -48,7 +48,7 @@ class Filters:
 
     def __init__(self, query: Query, known: Collection[str] | None) -> None:
         try:
-            data = json.loads(query.get("filters") or "{}") or {}
+            data = parse_json(query.get("filters") or "{}") or {}
         except ValueError, RecursionError:
             raise invalid("invalid filter") from None
         if not isinstance(data, dict):
