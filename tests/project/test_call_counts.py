@@ -51,11 +51,11 @@ def shrunk_failure() -> None:
 
 
 CALLS = {
-    worker_crash: 68_632,
-    stack_loses_its_leader: 137_050,
-    seed_of_test: 70_781,
-    generated_runs: 550_540,
-    shrunk_failure: 544_979,
+    worker_crash: 68_282,
+    stack_loses_its_leader: 132_697,
+    seed_of_test: 68_405,
+    generated_runs: 539_598,
+    shrunk_failure: 523_574,
 }
 
 

@@ -40,7 +40,7 @@ def test_completion_and_help_offer_exactly_the_documented_names() -> None:
     assert set(dir(Cluster())) == public
     assert declared == public - {"simulation"}
     assert all(getattr(Cluster, name).__doc__ for name in declared)
-    assert re.search(r"partition\(\s*self,.*?peers:", pydoc.plain(pydoc.render_doc(Cluster)), re.DOTALL)
+    assert re.search(r"partition\([\s|]*self,.*?peers:", pydoc.plain(pydoc.render_doc(Cluster)), re.DOTALL)
     assert not inspect.signature(Cluster().leader).parameters
 
 

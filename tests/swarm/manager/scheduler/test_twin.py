@@ -120,27 +120,27 @@ class RandomHistory:
 
     def __init__(self, data: st.DataObject, max_nodes: int = 12) -> None:
         self.draw = data.draw
-        self.swarm = Swarm(seed=self.draw(st.integers(0, 999), "seed"))
+        self.swarm = Swarm(seed=self.draw(st.integers(0, 999), label="seed"))
         self.failures: list[Failure] = []
-        self.specs = self.draw(st.lists(specs(), min_size=1, max_size=3), "specs")
-        self.ports = [self.draw(st.sampled_from([(), (), (("tcp", 80),)]), "ports") for _ in self.specs]
+        self.specs = self.draw(st.lists(specs(), min_size=1, max_size=3), label="specs")
+        self.ports = [self.draw(st.sampled_from([(), (), (("tcp", 80),)]), label="ports") for _ in self.specs]
         self.count = 0
-        count = self.draw(st.integers(1, max_nodes), "nodes")
-        self.swarm.create(*(self.draw(nodes(f"n{i}"), "node") for i in range(count)))
+        count = self.draw(st.integers(1, max_nodes), label="nodes")
+        self.swarm.create(*(self.draw(nodes(f"n{i}"), label="node") for i in range(count)))
         self.swarm.create(*(service(f"s{i}", 2, s) for i, s in enumerate(self.specs)))
         self.joined = count
-        for _ in range(self.draw(st.integers(0, 8), "running before")):
+        for _ in range(self.draw(st.integers(0, 8), label="running before")):
             old = self.new_task(on=self.some_node(), state=TaskState.RUNNING, spec_version=2)
             self.swarm.create(old.evolve(endpoint=None))  # no two may hold a port that the scheduler never checked
 
     def new_task(self, **fields: Any) -> Task:
-        of = self.draw(st.integers(0, len(self.specs) - 1), "of service")
+        of = self.draw(st.integers(0, len(self.specs) - 1), label="of service")
         self.count += 1
         endpoint = host_port(*self.ports[of]) if self.ports[of] else None
         return task(f"t{self.count}", self.specs[of], service=f"s{of}", slot=self.count, endpoint=endpoint, **fields)
 
     def some_node(self) -> str:
-        return self.draw(st.sampled_from(list(self.swarm.store.nodes)), "node")
+        return self.draw(st.sampled_from(list(self.swarm.store.nodes)), label="node")
 
     def start(self) -> None:
         scheduler = CheckedScheduler("m1", self.swarm.store)
@@ -163,14 +163,14 @@ class RandomHistory:
             actions.append(self.join)
         if len(self.swarm.store.nodes) > 1:
             actions.append(self.leave)
-        self.draw(st.sampled_from(actions), "action")()
-        self.swarm.run_for(self.draw(st.sampled_from([SETTLED, SETTLED, 20_000]), "settle"))
+        self.draw(st.sampled_from(actions), label="action")()
+        self.swarm.run_for(self.draw(st.sampled_from([SETTLED, SETTLED, 20_000]), label="settle"))
 
     def create(self) -> None:
         room = MAX_TASKS - self.count
         if room > 0:
-            first = self.new_task(spec_version=self.draw(st.sampled_from([2, 2, 2, 1, None]), "version"))
-            more = self.draw(st.integers(0, min(room, 9)), "more")
+            first = self.new_task(spec_version=self.draw(st.sampled_from([2, 2, 2, 1, None]), label="version"))
+            more = self.draw(st.integers(0, min(room, 9)), label="more")
             same = [first.evolve(id=f"{first.id}.{i}", slot=100 * self.count + i) for i in range(more)]
             self.count += more
             self.swarm.create(first, *same)
@@ -187,8 +187,8 @@ class RandomHistory:
         """End several tasks together, most of them with a failure."""
         live = self.live()
         states = [TaskState.FAILED, TaskState.FAILED, TaskState.REJECTED, TaskState.COMPLETE]
-        for t in live[: self.draw(st.integers(1, 6), "how many")]:
-            state = self.draw(st.sampled_from(states), "ends")
+        for t in live[: self.draw(st.integers(1, 6), label="how many")]:
+            state = self.draw(st.sampled_from(states), label="ends")
             if state is not TaskState.COMPLETE and t.slot:
                 self.failures.append(Failure(t.node_id, t.service_id, t.spec_version, self.swarm.now))
             self.swarm.write(t.evolve(status=t.status.evolve(state=state)))
@@ -198,13 +198,13 @@ class RandomHistory:
             self.swarm.write(t.evolve(desired_state=TaskState.SHUTDOWN))
 
     def delete(self) -> None:
-        for t in list(self.swarm.store.tasks.values())[: self.draw(st.integers(0, 3), "how many")]:
+        for t in list(self.swarm.store.tasks.values())[: self.draw(st.integers(0, 3), label="how many")]:
             self.swarm.delete(t)
 
     def change(self) -> None:
         """Change a node but keep its generic resources. As in Go, the effect of lowering a count depends on history."""
         old = self.swarm.node_object(self.some_node())
-        new: Node = self.draw(nodes(old.id, kinds=""), "changed")
+        new: Node = self.draw(nodes(old.id, kinds=""), label="changed")
         if new.description and old.description:
             resources = new.description.resources
             kept = type(resources)(resources.nano_cpus, resources.memory_bytes, old.description.resources.generic)
@@ -212,7 +212,7 @@ class RandomHistory:
         self.swarm.write(new.evolve(description=new.description if old.description else None))
 
     def join(self) -> None:
-        self.swarm.create(self.draw(nodes(f"n{self.joined}"), "joins"))
+        self.swarm.create(self.draw(nodes(f"n{self.joined}"), label="joins"))
         self.joined += 1
 
     def leave(self) -> None:
@@ -242,7 +242,7 @@ def test_scheduler_and_twin_agree(data: st.DataObject) -> None:
     """The comparison covers placements, ties, ranks, refusals, explanations and random draws."""
     history = RandomHistory(data)
     history.start()
-    for _ in range(data.draw(st.integers(0, 12), "steps")):
+    for _ in range(data.draw(st.integers(0, 12), label="steps")):
         history.step()
     history.check()
     event("explained" if history.swarm.not_placed() else "all placed")
