@@ -16,7 +16,7 @@ from functools import cache
 from types import UnionType
 from typing import Any, TextIO, Union, get_args, get_origin, get_type_hints
 
-from swarmsim.api.json_input import parse_json
+from swarmsim.api.json_input import InputDecoder
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import OUTPUT_KINDS, encoding_of, limited_lines, note_input, output_kind
 from swarmsim.version import __version__
@@ -71,10 +71,11 @@ def read_trace(lines: Iterable[str], name: str) -> SavedTrace:
     """Parse the lines of a trace, skipping the notes of a verbose run. `name` is the file name for error messages."""
     trace = SavedTrace()
     digest = UnversionedDigest()
+    decoder = InputDecoder()
     numbered = ((number, line) for number, line in enumerate(lines, 1) if line.strip())
     for number, line in numbered:
         try:
-            data = parse_json(line)
+            data = decoder.decode(line)
             if not len(trace) and "ev" in data:
                 trace.version = str(data.get(VERSION_KEY, trace.version))
             if "note" not in data:
