@@ -43,7 +43,7 @@ def page() -> Iterator[str]:
         "measures the sections from Runs to Sweeps, and the others state their own methods."
     )
     yield (
-        "All were measured on two cores of an AMD EPYC, with conda-forge's Python 3.15. Nothing else ran on the\n"
+        "Times were measured on two cores of an AMD EPYC, with conda-forge's Python 3.15. Nothing else ran on the\n"
         "virtual machine, but its host is shared, so seconds can vary by a factor of two."
     )
     yield table(("term", "meaning"), TERMS.items())
