@@ -385,7 +385,7 @@ SETTINGS = {
     "memory": Setting(
         parse_size,
         {"title": "size", "type": "string"},
-        "The memory that each container really uses. The default is its reservation.",
+        "The memory that each container really uses. The default is its reservation, but at most its limit.",
     ),
     "proxy_refresh": Setting(
         _refresh_period,

@@ -150,6 +150,16 @@ def test_a_container_that_needs_more_than_its_limit_never_stays_up() -> None:
     assert verdict(result).state == "FAIL"
 
 
+@pytest.mark.parametrize(("usage", "expected"), [({}, set()), ({"memory": "300M"}, {("api", "limit")})])
+def test_only_declared_usage_and_no_reservation_exceeds_a_limit(usage: dict[str, str], expected: set[Any]) -> None:
+    resources = {"limits": {"memory": "256M"}, "reservations": {"memory": "512M"}}
+    services = {"other": service(memory="10M"), "api": service({"resources": resources}, **usage)}
+
+    result = run(services, {"at": "10s", "memory": "m1", "free": "1G"}, cluster={"managers": 1}, duration="30s")
+
+    assert set(killed(result)) == expected
+
+
 def test_a_full_node_kills_its_largest_container_until_memory_is_back() -> None:
     services = {"small": service(on("w1"), memory="1G"), "large": service(on("w1"), memory="3G")}
     result = run(services, {"at": "10s", "memory": "w1", "free": "2G", "for": "20s"})

@@ -1,8 +1,9 @@
 """The memory of one host, and the kernel's out-of-memory killer.
 
-A container uses the amount in `x-sim: {memory: ...}`, or else its reservation, and is killed if that exceeds its limit.
+A container uses the amount in `x-sim: {memory: ...}`, and is killed if that exceeds its limit. Without that setting,
+we assume that it uses its reservation, but at most its limit, because a reservation only matters to the scheduler.
 If the containers use more than the host has, the kernel kills the largest until the rest fit. The swarm sees only exit
-code 137: the node stays READY, and the scheduler still counts only reservations.
+code 137: the node stays READY, and the scheduler still counts only reservations. Hosts have no swap.
 """
 
 from __future__ import annotations
@@ -93,4 +94,5 @@ def _limit(container: Container) -> int:
 
 def _usage(container: Container) -> int:
     spec = container.spec.spec
-    return spec.container.behaviour.memory or (spec.resources or _UNSET).reservations.memory_bytes
+    reserved = (spec.resources or _UNSET).reservations.memory_bytes
+    return spec.container.behaviour.memory or min(reserved, _limit(container) or reserved)
