@@ -94,9 +94,9 @@ class Election(Replication):
         self.reset(self.current_term)
         self.leader_id = self.id
         self._enter(LEADER)
-        own_progress = self.progress[self.id]
-        own_progress.become_replicate()
-        own_progress.recent_active = True
+        if own_progress := self.progress.get(self.id):  # a removed server has none (see `paper.py`)
+            own_progress.become_replicate()
+            own_progress.recent_active = True
         self.pending_conf_index = self.first_pending_conf_index()
         self.open_term()
 

@@ -36,7 +36,8 @@ class StartsEmpty(RawNode):
 class UsesLatestConfiguration(RawNode):
     """A server that uses the latest configuration in its log, whether or not it is committed (section 6).
 
-    Unlike in the thesis (4.2.2), a server never campaigns while that configuration leaves it out.
+    Until its removal is committed, a removed server may be the only one that can win an election. It therefore still
+    campaigns, but does not count its own vote (thesis 4.2.2). It stops once it knows of that commit.
     """
 
     #: The configuration of the snapshot and of each later membership entry, by ascending index.
@@ -44,6 +45,13 @@ class UsesLatestConfiguration(RawNode):
 
     def configuration_at(self, index: int) -> ConfState:
         return next((conf for at, conf in reversed(self.configurations) if at <= index), self.configurations[0][1])
+
+    def promotable(self) -> bool:
+        """Also campaign as a voter of any configuration from the last committed one on."""
+        committed = self.configuration_at(self.commit_index)
+        possible = (committed, *(conf for at, conf in self.configurations if at > self.commit_index))
+        is_voter = any(self.id in (*conf.voters, *conf.voters_outgoing) for conf in possible)
+        return is_voter and self.log.unstable_snapshot is None
 
     def accepts_members(self, members: ConfState) -> bool:
         """Accept any snapshot, because the entry that adds this server may come after it."""

@@ -17,7 +17,7 @@ from swarmsim.swarm.raft import (
     Snapshot,
 )
 from swarmsim.swarm.raft.ablation import node_class
-from swarmsim.swarm.raft.messages import AppendEntries
+from swarmsim.swarm.raft.messages import AppendEntries, RequestVoteResponse
 from swarmsim.swarm.raft.paper import StartsEmpty, UsesLatestConfiguration
 from tests.swarm.raft.network import FixedRandom, ack, append, ask_vote, leader, pump, run_ready, server, terms, ticks
 
@@ -94,6 +94,46 @@ def test_leader_steps_down_only_when_its_own_removal_is_committed() -> None:
         roles[raft.last_applied] = raft.role
 
     assert roles == {2: Role.LEADER, 3: Role.FOLLOWER}
+
+
+def removed_server(commit: int) -> UsesLatestConfiguration:
+    """Return server 1 of 3 after a restart, with its own removal at index 1."""
+    removal = Entry(1, 1, EntryType.CONF_CHANGE, ConfChange(ConfChangeType.REMOVE_NODE, 1))
+    start = Snapshot(0, 0, ConfState((1, 2, 3)))
+    raft = UsesLatestConfiguration(Config(1, FixedRandom()), HardState(1, 0, commit), start, [removal])
+    pump(raft)
+    return raft
+
+
+@pytest.mark.parametrize(("commit", "role"), [(0, Role.CANDIDATE), (1, Role.FOLLOWER)])
+def test_removed_server_campaigns_until_its_removal_is_committed(commit: int, role: Role) -> None:
+    """Thesis 4.2.2."""
+    raft = removed_server(commit)
+
+    ticks(raft, 2 * raft.config.election_tick)
+
+    assert raft.role is role
+
+
+def test_removed_server_does_not_count_its_own_vote() -> None:
+    raft = removed_server(commit=0)
+    raft.campaign()
+
+    roles = []
+    for voter in (2, 3):
+        raft.step(RequestVoteResponse(voter, 1, 2, True))
+        pump(raft)
+        roles.append(raft.role)
+
+    assert roles == [Role.CANDIDATE, Role.LEADER]
+
+
+def test_server_that_was_never_added_does_not_campaign() -> None:
+    raft = server(voters=(2, 3), log=[1], cls=UsesLatestConfiguration)
+
+    raft.campaign()
+
+    assert raft.role is Role.FOLLOWER
 
 
 @pytest.mark.parametrize(("elapsed", "term", "vote"), [(9, 1, 0), (10, 2, 4)])

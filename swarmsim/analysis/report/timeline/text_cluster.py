@@ -133,6 +133,9 @@ def format_elected(group: NoteGroup[ev.BecameLeader], history: History) -> list[
         return format_plain(group, history, term="")
     votes = (r.event for r in history.trace.of(ev.VoteGranted) if r.at <= group.at)
     voters = {vote.node for vote in votes if vote.term == event.term and vote.candidate == event.node}
+    adopted = [r.event for r in history.trace.of(ev.ConfigurationAdopted) if r.seq < group.seq]
+    if own := next((e for e in reversed(adopted) if e.node == event.node), None):
+        voters &= {*own.members, *own.outgoing}  # a removed server does not count its own vote
     # The trace does not say when a vote arrives. So only the leader's own, the deciding one and needed ones are known.
     is_quorum, cause = history.derived(Silences).membership.at(group.at).is_quorum, history.trace[group.seq].cause
     last = history.trace[cause].event.node if cause and type(history.trace[cause].event) is ev.VoteGranted else ""

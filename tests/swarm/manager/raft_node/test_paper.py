@@ -12,6 +12,7 @@ from swarmsim.errors import ScenarioError
 from swarmsim.runner.result import Result
 from swarmsim.tools.play.session import RAFT
 from swarmsim.trace import events as ev
+from tests.everyday.world import page
 
 SERVERS = ["m1", "m2", "m3", "m4", "m5"]
 GROW = {"at": "15ms", "change_members": "m1", "add": ["m4", "m5"]}
@@ -77,6 +78,22 @@ def test_a_removed_server_neither_leads_nor_disturbs_the_leader(removed: str, el
     result = run([{"at": "15ms", "change_members": "m1", "drop": removed}])
 
     assert len(events(result, ev.SteppedDown)) == len(events(result, ev.BecameLeader)) == elections
+
+
+def test_a_removed_server_leads_again_to_commit_its_removal() -> None:
+    """Thesis 4.2.2: s2 needs the vote of s1, which refuses because its log is longer."""
+    timeline = [
+        {"at": "10ms", "partition": "s1", "for": "100ms"},
+        {"at": "20ms", "change_members": "s1", "drop": "s1"},
+        {"at": "30ms", "crash": "s1", "for": "100ms"},
+    ]
+    cluster = {"managers": ["s1", "s2"], "raft": "textbook"}
+
+    result = swarmsim.run(swarmsim.Scenario(cluster=cluster, timeline=timeline, checks="invariants"))
+
+    assert [e.node for e in events(result, ev.BecameLeader)] == ["s1", "s2"]
+    assert result.passed
+    assert page(result).count("with the vote of s2") == 2  # the report does not count the vote of s1 either
 
 
 @pytest.mark.parametrize("setting", [{"start": "empty"}, {"membership": "appended"}])
