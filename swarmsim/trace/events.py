@@ -962,6 +962,16 @@ class SessionFailed(NamedTuple):
     why: str
 
 
+class StatusOverwritten(NamedTuple):
+    """A late report of a task's `older` state replaced a `newer` one that the dispatcher had not written yet."""
+
+    node: str
+    task: str
+    name: str
+    newer: TaskState
+    older: TaskState
+
+
 class AssignmentsSent(NamedTuple):
     """The dispatcher sent a node its assignments: complete or incremental (dispatcher.go `Assignments`)."""
 
@@ -1307,7 +1317,7 @@ GOSSIP_EVENTS: frozenset[type] = frozenset(
     | {IngressAwaited, IngressJoined}
 )
 #: The events that the digest leaves out: those that a run records only if it needs them, and those that others imply.
-UNHASHED_EVENTS = GOSSIP_EVENTS | {ManagersListed, LogCompacted}
+UNHASHED_EVENTS = GOSSIP_EVENTS | {ManagersListed, LogCompacted, StatusOverwritten}
 
 #: Fields that the digest leaves out, so that adding them changed no digest. The scenario and the other fields
 #: determine them, except for `has_gossip` and `labels`, on which the digest must not depend.

@@ -49,6 +49,7 @@ SHIPPED = {
     "orchestration/dispatcher/old-leader-ends-sessions": "VoteRefused",
     "incidents/moby-31135-manager-address-changes": "AddressChanged",
     "disks/wiped-log": "ProcessPanicked",
+    "limitations/task-status-overwritten": "StatusOverwritten",
     "limitations/leader-unknown": "LeaderUnknown",
     "regressions/snapshot-arrives-during-a-write": "ClientSaid ReadAsked ReadAnswered",
     "orchestration/raft/pre-vote-keeps-term": "BecamePreCandidate",

@@ -81,6 +81,7 @@ _FIXED_ACTIONS: dict[type, StageAction] = {
     ev.GraceChosen: StageAction(Stage.DISPATCHER),
     ev.HeartbeatExpired: StageAction(Stage.DISPATCHER),
     ev.AssignmentsSent: StageAction(Stage.DISPATCHER),
+    ev.StatusOverwritten: StageAction(Stage.DISPATCHER),
     ev.SessionFailed: StageAction(Stage.AGENT),
     ev.TaskAccepted: StageAction(Stage.AGENT),
     ev.ImagePulled: StageAction(Stage.AGENT),

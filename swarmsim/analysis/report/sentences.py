@@ -134,6 +134,7 @@ SENTENCES: dict[type, str] = {
     ev.NodeRegistered: "opens a session with {node} on {leader}",
     ev.HeartbeatExpired: "gets no heartbeat from {node} for {silent:s} (limit {grace:s})",
     ev.AssignmentsSent: "sends {node} <its|their> assignments[, {tasks} new or changed][, {removed} removed]",
+    ev.StatusOverwritten: "forgets that {name} is {newer}, because an older report of {older} arrives late",
     ev.SessionFailed: "loses the session of {node} with {manager}: {why}",
     ev.TaskAccepted: "accepts {name} on {node}",
     ev.ImagePulled: "finishes pulling {image} on {node}",

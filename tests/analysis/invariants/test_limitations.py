@@ -11,9 +11,12 @@ import pytest
 import swarmsim
 from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.invariants.limitations import LIMITATIONS, Limitation
+from swarmsim.api.objects import TaskStatus
 from swarmsim.api.specs import Replicated
+from swarmsim.api.states import TaskState
 from swarmsim.api.values import format_duration, parse_duration
 from swarmsim.cli.app import main
+from swarmsim.swarm.agent.agent import Agent
 from swarmsim.swarm.manager.orchestrator import update as updater
 from swarmsim.swarm.manager.orchestrator.global_service import GlobalOrchestrator
 from swarmsim.swarm.manager.orchestrator.replicated import ReplicatedOrchestrator
@@ -95,6 +98,8 @@ def _rejoined(node: str) -> list[dict[str, Any]]:
         ("scale-up-counts-removed-tasks", _forced("web")),
         ("scale-down-keeps-removed-task", _forced("web")),
         ("scale-down-misses-new-task", _forced("web")),
+        ("task-status-overwritten", _forced("web")),
+        ("task-status-overwritten", [{"stop_engine": "leader", "for": "30s"}]),
         ("job-runs-twice", [{"stop_engine": "leader", "for": "5s"}, *_forced("batch")]),
         ("update-misses-failure", [{"rollback": "web"}]),
         ("manager-locked", [{"unlock_swarm": "m3"}]),
@@ -114,6 +119,22 @@ def test_the_advice_of_a_limitation_makes_the_swarm_recover(name: str, commands:
     result = swarmsim.run(scenario.but(timeline=[*scenario.data["timeline"], *fix], duration="600s"))
 
     assert result.judgement.summary == "recovered"
+
+
+@pytest.mark.slow
+def test_an_overwritten_status_excuses_only_its_own_task(monkeypatch: pytest.MonkeyPatch) -> None:
+    queue = Agent._queue_report
+
+    def silent_on_m1(self: Agent, task_id: str, status: TaskStatus, out: Any) -> None:
+        if self.host != "m1" or status.state is not TaskState.RUNNING:
+            queue(self, task_id, status, out)
+
+    monkeypatch.setattr(Agent, "_queue_report", silent_on_m1)
+
+    result = swarmsim.run(ROOT / "scenarios/limitations/task-status-overwritten.yaml")
+
+    assert "task-status-overwritten" in names(result)
+    assert {violation.node for violation in result.violations} == {"m1"}
 
 
 def test_one_slot_that_has_used_its_attempts_does_not_excuse_another(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -202,6 +202,13 @@ def _job_runs_twice(problem: Violation, run: RunSnapshot) -> bool:
     return False
 
 
+def _status_was_overwritten(problem: Violation, run: RunSnapshot) -> bool:
+    """Return whether the store still lacks a state of the task whose report was overwritten."""
+    task = run.task(problem)
+    overwritten = (r.event for r in run.events(events.StatusOverwritten))
+    return task is not None and any(e.task == task.id and task.state < e.newer for e in overwritten)
+
+
 LIMITATIONS = (
     Limitation(
         "pending-task-not-retried",
@@ -317,6 +324,14 @@ LIMITATIONS = (
         "Install the CSI plugin on every node, or constrain the service; then run `docker service update --force`.",
         derived_from("manager/scheduler/volumes.go does not check that the node has the plugin"),
         _lacks_volume,
+    ),
+    Limitation(
+        "task-status-overwritten",
+        "a report that a partition has delayed overwrites a newer one, so a task keeps an outdated state",
+        "The dispatcher received an older report of the task before it had written the newer one.",
+        "Run `docker service update --force`. A change of leader also makes the agent report again.",
+        derived_from("`UpdateTaskStatus` in manager/dispatcher/dispatcher.go keeps the report that arrives last"),
+        _status_was_overwritten,
     ),
     Limitation(
         "job-runs-twice",

@@ -41,7 +41,7 @@ from swarmsim.machine import REPLY, Address, Call, Disturbed, Handler, Machine, 
 from swarmsim.swarm.ca.access import refuse_removed
 from swarmsim.swarm.store.actions import CREATE, REMOVE, UPDATE, Change
 from swarmsim.swarm.store.memory_store import MemoryStore
-from swarmsim.trace.events import AssignmentsSent, GraceChosen, HeartbeatExpired, NodeRegistered
+from swarmsim.trace.events import AssignmentsSent, GraceChosen, HeartbeatExpired, NodeRegistered, StatusOverwritten
 from ..hook_durations import ask_duration
 from ..secret_drivers import NO_DRIVERS, SecretDrivers
 from .assignments import AssignmentSet
@@ -293,13 +293,23 @@ class Dispatcher(Machine):
             self._push(session, WakeAgent(session.id), out)
 
     def _update_statuses(self, request: UpdateTaskStatusRequest, out: Outbox) -> None:
-        self._require_session(request.node_id, request.session_id)
+        """Collect the reports for the next batch (dispatcher.go `UpdateTaskStatus`).
+
+        As in SwarmKit, the last report to arrive wins, even if it is the older one:
+        1. A manager forwards STARTING to the leader, but their connection has stalled.
+        2. The agent resumes its session through another manager, and reports RUNNING.
+        3. TCP delivers STARTING. The session's ID is still valid, and gRPC's cancellation arrives after the request.
+        """
+        session = self._require_session(request.node_id, request.session_id)
         for task_id, status, _ in request.updates:
             task: Task | None = self.store.get(Task, task_id)
             if status is not None and task is not None and task.node_id != request.node_id:
                 raise ApiError("PermissionDenied", "cannot update a task not assigned this node")
         for task_id, status, cause in request.updates:
-            if status is not None and self.store.get(Task, task_id) is not None:
+            if status is not None and (task := self.store.get(Task, task_id)) is not None:
+                pending, _ = self._statuses.get(task_id, (status, cause))
+                if pending.state > max(status.state, task.state):
+                    out.emit(StatusOverwritten(session.host, task_id, task.name, pending.state, status.state))
                 self._statuses[task_id] = (status, cause)
         self._schedule_flush(out)
 
