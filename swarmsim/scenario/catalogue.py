@@ -37,26 +37,33 @@ class KnownImage(NamedTuple):
     since: int = 0  # the first major version for this row
     #: A pattern for the start of a tag. Its groups are the numbers of the program's version.
     tag: str = r"v?(\d{1,4})(?![\da-z])(?:\.(\d{1,4}))?(?:\.(\d{1,4}))?"
+    #: Patterns for whole tags without a version, such as `latest`, and the newest version that each is known to have.
+    moving_tags: Mapping[str, Sequence[int]] = {}
+    tags_source: str = ""
     other_variants: str = ""  # a word in the tag or the settings of a variant that has other folders
 
     folder: str = ""  # `{major}` stands for the major version
     #: The folders within it that may have all the data. `[]`: it needs files in the folder itself. None: not known.
     subfolders: Sequence[str] | None = None
+    subfolders_source: str = ""
+    #: The image's WORKDIR, if `folder` and the settings are relative to it. A service's `working_dir` replaces it.
+    working_dir: str = ""
     #: The folder that the image declares with VOLUME. It gets an anonymous volume, even inside another mount.
     volume: str = ""
     refused_mount: str = ""  # its entry script exits if this is a mount, while the data folder is `folder` and empty
     settings: Sequence[str] = ()  # the flags and variables that move the folder; the first that is set wins
     is_named_by_host: bool = False
-    also: Sequence[Mapping[str, Any]] = ()  # `folder`, `volume` and `settings` of further folders that it needs
+    is_fixed: bool = False  # the path is stored with the data at the first start, so no setting moves it later
+    also: Sequence[Mapping[str, Any]] = ()  # further folders that it needs, each with some of the keys above
 
     upgrade: str = "no-downgrade"  # a policy of `versions.py`
     upgrade_source: str = ""  # needed for a policy that can give an error
     #: The release series, such as `[8, 4]`. Any other major version is one series.
     series: Sequence[Sequence[int]] = ()
-    optional_series: Sequence[Sequence[int]] = ()  # further series, which an upgrade may skip
+    optional_series: Sequence[Sequence[int]] = ()  # further series, which only an upgrade from `series` may skip
     refuses_since: int = 0  # the first major version that notices a skipped series
     upgrade_advice: str = ""  # replaces the usual advice for a skipped series, or for an old tag without a version
-    downgrade: str = ""  # why a downgrade fails, if it needs a dump
+    downgrade: str = ""  # why a downgrade to an earlier major or minor version fails, if it needs a dump
     first_downgrade: Sequence[int] = ()  # the earliest version of its series that opens the files of a later one
     fork_of: str = ""  # a program that uses the same folder, but other files
 
@@ -64,6 +71,10 @@ class KnownImage(NamedTuple):
     keywords: str = ""  # a pattern for other repositories that probably have these variables
     synonyms: Mapping[str, str] = {}  # parts of their names that mean the same, so that a variable can be renamed
     defaults: Mapping[str, str] = {}  # their values if they are not set, or the variable whose value they take
+
+    @property
+    def all_settings(self) -> list[str]:
+        return [*self.settings, *(name for keys in self.also for name in keys.get("settings", ()))]
 
 
 @cache

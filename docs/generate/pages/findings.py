@@ -202,6 +202,12 @@ def _data() -> Iterator[str]:
     )
     headings = ("image", "data folder", "declared volume", "moved by", "keeps data", "checked")
     yield table(headings, map(_image_row, catalogue()))
+    yield (
+        "A tag without a version means the version below or a later one, unless a digest pins it or the image is in a "
+        "private registry. A running service may have pulled its tag long ago, so a change from such a tag to an "
+        "earlier version only warns."
+    )
+    yield table(("image", "tags, as a pattern", "version"), _moving_tags())
     yield "## Upgrade policies"
     yield (
         "A policy says which versions can open a program's data. Downgrades of a store are at least a warning, and an "
@@ -218,8 +224,18 @@ def _programs(policy: str) -> str:
     return ", ".join(f"[{name}]({source})" if source else name for name, source in sources.items())
 
 
+def _url(source: str) -> str:
+    return re.sub(r"^([\w./-]+)@([^:]+):", r"https://github.com/\1/blob/\2/", source)
+
+
+def _moving_tags() -> Iterator[tuple[str, ...]]:
+    for row in catalogue():
+        for pattern, numbers in row.moving_tags.items():
+            yield f"`{row.repository}`", f"`{pattern}`", f"[{'.'.join(map(str, numbers))}]({_url(row.tags_source)})"
+
+
 def _checked(image: KnownImage) -> str:
-    urls = (re.sub(r"^([\w./-]+)@([^:]+):", r"https://github.com/\1/blob/\2/", source) for source in image.sources)
+    urls = map(_url, dict.fromkeys(filter(None, (*image.sources, image.subfolders_source))))
     links = ", ".join(f"[{number}]({url})" for number, url in enumerate(urls, 1))
     return f"{image.checked} ({links})" if links else "no"
 
@@ -234,7 +250,7 @@ def _image_row(image: KnownImage) -> tuple[str, ...]:
     folders = _codes(part.folder.format(major="MAJOR") for part in parts)
     if image.refused_mount:
         folders += f"; while that is empty, it does not start with a mount at `{image.refused_mount}`"
-    settings = _codes(each for part in parts for each in part.settings)
+    settings = _codes([*image.all_settings, "working_dir" if image.working_dir else ""])
     settings += ", and the host name" * image.is_named_by_host
     return name, folders, _codes(part.volume for part in parts), settings, _KEEPS[image.role], _checked(image)
 

@@ -26,7 +26,7 @@ from swarmsim.scenario.workload.data_risks import (
 )
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.first_start import ignored_variables
-from swarmsim.scenario.workload.images import COMMAND, known_image
+from swarmsim.scenario.workload.images import COMMAND, WORKING_DIR, known_image
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import files_at, label_of, mount_at, share_files
 from swarmsim.scenario.workload.versions import RESTORE_A_DUMP, TAKE_A_DUMP, VersionRisk
@@ -200,7 +200,7 @@ def _quotes(plan: Plan, name: str, risk: DataRisk) -> Iterator[Excerpt]:
         return
     if risk.kind.ends_with_container:
         yield quote(plan, name, restart_key(plan, name))
-    elif risk.setting in ("image", "hostname"):
+    elif risk.setting in ("image", "hostname", WORKING_DIR):
         yield quote(plan, name, (risk.setting,))
     elif risk.setting:
         is_in_command = risk.setting.startswith("-") or risk.setting == COMMAND

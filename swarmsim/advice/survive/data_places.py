@@ -322,6 +322,9 @@ class _Locator(ServiceFacts):
             return new if is_well_known(self.container) and old.image == self.place.image else None
         if not place.setting and place._replace(below=now.below, path=now.path) == now:
             return new  # the same image has the same default folder, even if that release read its tag differently
+        is_default = not (place.setting or now.setting) and old.image == self.place.image
+        if new and is_default and place.path == digest(posixpath.dirname(new.path)):
+            return new  # that release knew only the folder above it
         new = new or ProgramFolder("/")
         below = {digest("."): ".", now.below: self._split(new.path)[1]}.get(place.below, place.below)
         path = new.path if place.path == now.path else posixpath.join(self._with_values(place.mount), below)

@@ -43,8 +43,11 @@ def _refused_starts(result: FinishedRun) -> Iterator[Harm]:
     """Report the simulated containers that the real image would have refused to start."""
     previous: dict[str, ContainerSpec] = {}
     specs = result.container_specs
+    written = {spec.task.container.image for each in versions(result.scenario) for spec in each.services.values()}
     for start in (start for start in result.trace.of(ContainerStarted) if start.event.task in specs):
         name, container = start.event.service, specs[start.event.task]
+        if (image := container.image.partition("@")[0]) in written:  # the simulated registry has added any digest
+            container = replace(container, image=image)
         if flaw := refused_start(container, previous.get(name)):
             harm = Harm(HarmKind.NO_START, name, f"{name} {flaw.effect}", start.at, (Cause.NO_START,))
             yield harm._replace(reason=flaw.reason, advice=capitalize_first(flaw.advice))

@@ -18,7 +18,7 @@ from ..compose.findings import WorkloadRole
 from ..deployment.placement_check import constraints_of, tasks_per_node
 from ..loader import Scenario
 from .facts import ServiceFacts
-from .images import RANDOM_NAME, ProgramFolder, is_persistent, program_folder, settings_of
+from .images import RANDOM_NAME, WORKING_DIR, ProgramFolder, is_persistent, program_folder, settings_of
 from .roles import ServiceRole, roles
 from .storage import CONFIG_FILES, Worth, backing_of, data_mounts, digest, image_name, mount_at, worth_by_name
 
@@ -96,7 +96,7 @@ def layout_of(facts: ServiceFacts, container: ContainerSpec, program: ProgramFol
     mounts = tuple(expanded(mount, facts.name) for mount in container.mounts)
     container = replace(container, mounts=mounts)
     own = program.all if program else ()
-    is_certain = all(folder.is_checked and not _may_be_configured(container, folder) for folder in own)
+    is_certain = all(folder.is_checked and not _may_be_configured(container, folder, own) for folder in own)
     folders = _folders(container, role, program)
     targets = {mount.target for mount in mounts}
     declared = dict.fromkeys(folder.volume for folder in own if folder.volume and folder.volume not in targets)
@@ -219,13 +219,14 @@ def _has_tmpfs_for_data(container: ContainerSpec) -> bool:
     return any(not re.match(r"/(dev|run|var/run|tmp|var/log|var/cache)(/|$)", target) for target in targets)
 
 
-def _may_be_configured(container: ContainerSpec, program: ProgramFolder) -> bool:
+def _may_be_configured(container: ContainerSpec, program: ProgramFolder, own: tuple[ProgramFolder, ...]) -> bool:
     """Return whether a setting that is not in the catalogue may make another mount the program's data folder."""
     covering = mount_at(container.mounts, program.path)
-    others = [m.target for m in data_mounts(container) if m is not covering and not _BACKUP.search(m.target)]
+    explained = [covering, *(mount_at(container.mounts, folder.path) for folder in own if folder.setting)]
+    others = [m.target for m in data_mounts(container) if m not in explained and not _BACKUP.search(m.target)]
     if covering is None and any(map(program.may_be_covered_by, others)):
         return True
-    if program.setting or not others:
+    if program.setting not in ("", WORKING_DIR) or not others:  # a configuration file overrides only these two
         return False
     config_mounts = (m for m in container.mounts if m.target.endswith(CONFIG_FILES) or CONFIG_FOLDER.search(m.target))
     has_config = bool(container.configs) or any("initdb" not in mount.target for mount in config_mounts)

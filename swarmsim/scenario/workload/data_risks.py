@@ -232,7 +232,8 @@ def _risks_of(folder: Folder, old: DataLayout, new: DataLayout) -> Iterator[Data
     if mount is None or not files_at(mount, folder.path):
         yield _ends_with_container(folder, mount, old, new.rule)
         return
-    path = (new.program_folder(folder) or folder).path
+    own = old.program_folder(folder)
+    path = folder.path if own and own.is_fixed else (new.program_folder(folder) or folder).path
     replacement = mount_at(new.container.mounts, path)
     if replacement is None or files_at(mount, folder.path).isdisjoint(files_at(replacement, path)):
         yield from _other_files(folder, mount, path, old, new)

@@ -53,7 +53,7 @@ def second_instance(facts: ServiceFacts) -> Flaw | None:
 def refused_start(new: ContainerSpec, old: ContainerSpec | None = None) -> Flaw | None:
     """Report a database whose image refuses one of its mounts. It starts if `old` has filled its data folder."""
     row = refusing_row(new)
-    if row is None or (old is not None and _data_files(old) & _data_files(new)):
+    if row is None or (old is not None and _data_files(old) & files_at(mount_at(new.mounts, row.folder), row.folder)):
         return None
     reason = f"its image exits if {row.refused_mount} is a mount and the data folder is still empty"
     advice = f"mount one volume at {row.volume} instead; data of an earlier version needs a dump and a new volume"

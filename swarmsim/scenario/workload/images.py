@@ -1,7 +1,8 @@
 """Applies the catalogue to a container: which program it runs, in which version, and where that keeps its data.
 
-In a registry that is not a public one, a tag such as `17` may be a build number. Such a tag, like `latest`, is assumed
-to be a version that suits the mounts. The same holds for an image that is only `like` one in the catalogue.
+A tag such as `latest` means the newest version that the catalogue knows for it, or a later one. If a digest pins it, it
+is assumed to be a version that suits the mounts. So is a tag in a registry that is not a public one, where even `17`
+may be a build number. The same holds for an image that is only `like` one in the catalogue.
 """
 
 from __future__ import annotations
@@ -21,6 +22,8 @@ from .storage import PER_TASK, Worth, data_mounts, image_name, mount_at, worth_b
 SERVER_ARGUMENT = "server"
 #: The `setting` of a folder that is such an argument.
 COMMAND = "the command"
+#: The `setting` of a folder that the service's key of this name has moved.
+WORKING_DIR = "working_dir"
 #: Stands for any other database. Its folder is known only if one of these settings gives it.
 _OTHER_DATABASE = KnownImage(settings=("--data-dir", "--datadir", "--dbpath", "PGDATA", "ETCD_DATA_DIR", "path.data"))
 #: The facts about an image that the catalogue lacks, to which `x-sim` can add.
@@ -57,6 +60,7 @@ class ProgramFolder(NamedTuple):
     is_checked: bool = True  # False if its row in the catalogue has no source
     others: tuple[ProgramFolder, ...] = ()  # further folders that it needs as well
     subfolders: tuple[str, ...] | None = None  # see `KnownImage`
+    is_fixed: bool = False  # see `KnownImage`
 
     @property
     def all(self) -> tuple[ProgramFolder, ...]:
@@ -115,7 +119,7 @@ def _all_rows(container: ContainerSpec) -> Sequence[KnownImage]:
         rows = [row._replace(program=row.program or "Its program", upgrade=stated.upgrade) for row in rows]
     if stated.data:
         folder, also = stated.data[0], [{"folder": path} for path in stated.data[1:]]
-        keys: dict[str, Any] = {"folder": folder, "subfolders": None, "also": also}
+        keys: dict[str, Any] = {"folder": folder, "subfolders": None, "working_dir": "", "also": also}
         rows = [row._replace(**keys, sources=["x-sim"], other_variants="") for row in rows]
     return rows
 
@@ -137,13 +141,25 @@ def is_well_known(container: ContainerSpec) -> bool:
 
 
 def version_of(container: ContainerSpec) -> Version:
-    image, (name, tag) = known_image(container), name_and_tag(container)
+    image, tag = known_image(container), name_and_tag(container)[1]
     match = re.match(image.tag, tag)
     numbers = tuple(int(number) for number in match.groups() if number) if match else ()
-    has_registry = re.match(r"[^/]*[.:][^/]*/|localhost/", container.image)
-    is_makers = name == image.repository and (not has_registry or _PUBLIC.match(container.image))
-    is_version = is_makers or container.behaviour.upgrade or _NO_BUILD_NUMBER.match(tag)
+    is_version = _has_makers_tags(container) or container.behaviour.upgrade or _NO_BUILD_NUMBER.match(tag)
     return Version(image.program, numbers, bool(numbers and is_version))
+
+
+def _has_makers_tags(container: ContainerSpec) -> bool:
+    is_public = not re.match(r"[^/]*[.:][^/]*/|localhost/", container.image) or _PUBLIC.match(container.image)
+    return bool(is_public) and name_and_tag(container)[0] == known_image(container).repository
+
+
+def newest_version(container: ContainerSpec) -> tuple[int, ...]:
+    """Return the version that a pull of a tag such as `latest` brings at least, or () for any other tag."""
+    image, tag = known_image(container), name_and_tag(container)[1] or "latest"
+    # An archive that shares the rows of another repository gets no new versions.
+    if "@" in container.image or image.repository not in container.image or not _has_makers_tags(container):
+        return ()
+    return next((tuple(numbers) for pattern, numbers in image.moving_tags.items() if re.fullmatch(pattern, tag)), ())
 
 
 def program_folder(container: ContainerSpec, is_database: bool) -> ProgramFolder | None:
@@ -151,31 +167,41 @@ def program_folder(container: ContainerSpec, is_database: bool) -> ProgramFolder
     if not rows:
         return _folder_of(container, _OTHER_DATABASE, 0) if is_database else None
     version, major = version_of(container), 0
-    if version.is_certain:
-        major = version.numbers[0]
+    is_version_known = version.is_certain or len({image.since for image in rows}) == 1
+    # If the newest version refuses the mounts, any data on them is from an earlier pull of the tag.
+    newest = () if refusing_row(container) else newest_version(container)
+    if numbers := version.numbers if version.is_certain else newest:
+        major = numbers[0]
         since = max(image.since for image in rows if image.since <= major)
         rows = [image for image in rows if image.since == since]
     folders = list(filter(None, (_folder_of(container, image, major or image.since) for image in rows)))
     if not folders:
         return None
     folder = next((folder for folder in folders if _is_mounted(container, folder)), folders[0])
-    return folder._replace(is_version_known=len({image.since for image in rows}) == 1)
+    return folder._replace(is_version_known=is_version_known)
 
 
 def refusing_row(container: ContainerSpec) -> KnownImage | None:
-    """Return the row by which the image's entry script refuses to create a database, because of a mount."""
+    """Return the row by which the image's entry script refuses to create a database, because of a mount.
+
+    Its `folder` is that of the container's version.
+    """
     targets = {posixpath.normpath(mount.target) for mount in container.mounts}
     row = next((row for row in _rows_of(container) if row.refused_mount in targets), None)
-    if row is None or not (version := version_of(container)).is_certain or version.numbers[0] < row.since:
+    if row is None:
+        return None
+    version = version_of(container)
+    numbers = version.numbers if version.is_certain else newest_version(container)
+    if numbers < (row.since,):
         return None
     # The script runs only before the image's own server, and reads the variables, but not the flags.
     command = " ".join((*container.command, *container.args))
     runs_script = re.match(rf"$|-|({row.keywords})(?!\S)", command) and not container.command
-    folder = row.folder.replace("{major}", str(version.numbers[0]))
+    folder = row.folder.replace("{major}", str(numbers[0]))
     is_moved = any(
         f"{name}={folder}" != text for name in row.settings for text in container.env if text.startswith(f"{name}=")
     )
-    return row if (runs_script or "docker-entrypoint.sh" in command) and not is_moved else None
+    return row._replace(folder=folder) if (runs_script or "docker-entrypoint.sh" in command) and not is_moved else None
 
 
 def _is_mounted(container: ContainerSpec, folder: ProgramFolder) -> bool:
@@ -186,12 +212,16 @@ def _is_mounted(container: ContainerSpec, folder: ProgramFolder) -> bool:
 
 
 def _folder_of(container: ContainerSpec, image: KnownImage, major: int) -> ProgramFolder | None:
-    """Return None if the folder is not known, as when a setting gives a relative path."""
+    """Return None if the folder is not known, as when a setting gives a path that is relative to an unknown one."""
     paths, setting = [image.folder.replace("{major}", str(major))], ""
+    if image.working_dir and container.dir:
+        paths, setting = [posixpath.relpath(paths[0], image.working_dir)], WORKING_DIR
     for name in image.settings:
         if given := _given_paths(container, name):
             paths, setting = given, COMMAND if name == SERVER_ARGUMENT else name
             break
+    if image.working_dir:
+        paths = [posixpath.join(container.dir or image.working_dir, path) for path in paths]
     if not all(path.startswith("/") and not re.search(r"\$|\.\.\.", path) for path in paths):
         return None
     node_name = _node_name(container) if image.is_named_by_host else ""
@@ -200,7 +230,7 @@ def _folder_of(container: ContainerSpec, image: KnownImage, major: int) -> Progr
     others += filter(None, (_folder_of(container, KnownImage(**keys), major) for keys in image.also))
     subfolders = None if image.subfolders is None else tuple(image.subfolders)
     is_checked = bool(image.sources or not image.repository)
-    return first._replace(others=tuple(others), is_checked=is_checked, subfolders=subfolders)
+    return first._replace(others=tuple(others), is_checked=is_checked, subfolders=subfolders, is_fixed=image.is_fixed)
 
 
 def _given_paths(container: ContainerSpec, setting: str) -> list[str]:
@@ -212,7 +242,7 @@ def _given_paths(container: ContainerSpec, setting: str) -> list[str]:
         return _minio_drives(
             " ".join(text.partition("=")[2] for text in container.env if text.startswith(f"{setting}="))
         )
-    values = re.findall(rf"""(?<!\S){re.escape(setting)}[= ]["']?([^\s"';]+)""", settings_of(container))
+    values = re.findall(rf"""(?<![^\s=]){re.escape(setting)}[= ]["']?([^\s"';]+)""", settings_of(container))
     return list(filter(None, values[-1].split(","))) if values else []
 
 

@@ -6,6 +6,7 @@
 - `unknown`: the same, but even a patch is listed as not checked. This applies if the catalogue lacks the image.
 
 A downgrade is certain to fail only if the catalogue rules it out. A tag such as `8` may still run an earlier `8.0`.
+Likewise, a running `latest` may have been pulled long ago, whereas a new one has at least the newest known version.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from typing import Literal, NamedTuple
 
 from swarmsim.api.specs import ContainerSpec
 from swarmsim.scenario.catalogue import Keeps, KnownImage, catalogue
-from .images import Version, known_image, version_of
+from .images import Version, known_image, newest_version, version_of
 from .roles import ServiceRole
 
 #: Unlike a conversion of the files, this also works for a downgrade.
@@ -50,7 +51,9 @@ def minds_version(role: ServiceRole, container: ContainerSpec) -> bool:
 
 def version_risk(old: ContainerSpec, new: ContainerSpec) -> VersionRisk | None:
     digest = old.image.partition("@")[2]
-    return None if digest and new.image.endswith(digest) else risk_since(version_of(old), new)
+    if digest and new.image.endswith(digest):
+        return None
+    return risk_since(version_of(old), new) or _possible_downgrade(old, new)
 
 
 def risk_since(before: Version, new: ContainerSpec) -> VersionRisk | None:
@@ -58,6 +61,8 @@ def risk_since(before: Version, new: ContainerSpec) -> VersionRisk | None:
     image, after = known_image(new), version_of(new)
     if before.program != after.program:
         return _fork_risk({before.program, after.program})
+    if before.is_certain and is_earlier(before.numbers, newest := newest_version(new)):
+        after = Version(after.program, newest, is_certain=True)  # a later version cannot do better
     if image.upgrade == "same-major":
         return _other_major(image, before, after)
     if not (image.program and before.is_certain and after.is_certain):
@@ -105,8 +110,19 @@ def _other_major(image: KnownImage, before: Version, after: Version) -> VersionR
     return VersionRisk(rule, RESTORE_A_DUMP, is_certain=True)
 
 
+def _possible_downgrade(old: ContainerSpec, new: ContainerSpec) -> VersionRisk | None:
+    """Compare a tag without a version by the newest version that it is known to have."""
+    if known_image(old).program != known_image(new).program or not (newest_version(old) or newest_version(new)):
+        return None
+    before, after = (newest_version(each) or version_of(each).numbers for each in (old, new))
+    if not is_earlier(after[:2], before[:2]):
+        return None
+    reason = f"The tags probably mean a change from {dotted(before)} to {dotted(after)}. {_EARLIER}"
+    return VersionRisk(reason, "Write the version that is running into the tag.", can_use_dump=False)
+
+
 def _downgrade(image: KnownImage, before: tuple[int, ...], after: tuple[int, ...]) -> VersionRisk | None:
-    if image.downgrade and series_of(image, after) < series_of(image, before):
+    if image.downgrade and (series_of(image, after) < series_of(image, before) or is_earlier(after[:2], before[:2])):
         return VersionRisk(image.downgrade, RESTORE_A_DUMP, is_certain=is_earlier(after, before))
     if is_earlier(after[:2], before[:2]):
         return VersionRisk(_EARLIER, _CHECK_DOWNGRADE, can_use_dump=False)
@@ -120,7 +136,8 @@ def _downgrade(image: KnownImage, before: tuple[int, ...], after: tuple[int, ...
 def _skipped_series(image: KnownImage, before: tuple[int, ...], after: tuple[int, ...]) -> VersionRisk | None:
     if image.upgrade != "next-series":
         return None
-    for series in image.series or [(before[0] + 1,)]:
+    is_optional = series_of(image, before) in map(tuple, image.optional_series)
+    for series in [*(image.optional_series if is_optional else ()), *image.series] or [(before[0] + 1,)]:
         if series_of(image, before) < tuple(series) < series_of(image, after):
             advice = image.upgrade_advice or f"Upgrade to {dotted(series)} first."
             is_certain = after[0] >= image.refuses_since

@@ -132,8 +132,11 @@ def test_a_cache_that_is_not_meant_to_persist_has_no_error(plan: PlanChange, key
 @pytest.mark.parametrize(
     ("name", "folder", "old", "new", "level"),
     [
-        ("postgres", PG, "16", "latest", "warning"),
-        ("postgres", PG, "15-alpine", "alpine", "warning"),
+        ("postgres", PG, "16", "latest", "error"),
+        ("postgres", PG, "17", "bullseye", "warning"),
+        ("postgres", "/var/lib/postgresql", "18", "latest", "error"),
+        ("postgres", "/var/lib/postgresql", "19", "latest", "warning"),
+        ("postgres", PG, "15-alpine", "alpine", "error"),
         ("postgres", PG, "bookworm", "16", "warning"),
         ("postgres", PG, "16.1", "16.4-alpine", ""),
         ("postgres", PG, f"latest@sha256:{'1' * 64}", f"16@sha256:{'1' * 64}", ""),
@@ -196,7 +199,7 @@ def test_a_baseline_that_took_a_build_number_for_a_version_passes_the_same_stack
     assert list(moved_data(site, DataPlaces.from_json(record))) == []
 
 
-@pytest.mark.parametrize(("tag", "is_certain"), [("17", [True]), ("latest", [False]), ("16.4", [])])
+@pytest.mark.parametrize(("tag", "is_certain"), [("17", [True]), ("latest", [True]), ("bullseye", [False]), ("16.4", [])])
 def test_a_baseline_doubts_a_tag_without_the_major_version(tag: str, is_certain: list[bool]) -> None:
     baseline = data_places(scenario(db=store("postgres:16", PG)))
 

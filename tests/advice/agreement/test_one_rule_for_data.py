@@ -261,7 +261,7 @@ def test_every_command_agrees_with_a_marker_file(pair: tuple[Keys, Keys]) -> Non
         ("timescale/timescaledb:2.14.2-pg15", "timescale/timescaledb:2.14.2-pg16", True),
         ("postgres:16.1", "postgres:16.4-alpine", False),
         ("pgvector/pgvector:0.7.0-pg16", "pgvector/pgvector:0.8.0-pg16", False),
-        ("postgres:16", "postgres:latest", False),
+        ("postgres:16", "postgres:latest", True),
     ],
 )
 def test_a_plan_and_a_baseline_fail_if_postgres_gets_another_major_version(old: str, new: str, fails: bool) -> None:

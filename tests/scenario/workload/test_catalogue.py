@@ -10,7 +10,7 @@ import pytest
 from swarmsim.api.behaviour import SETTINGS
 from swarmsim.api.specs import ContainerSpec
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.catalogue import Keeps, KnownImage, catalogue
+from swarmsim.scenario.catalogue import Keeps, KnownImage, catalogue, rows_for
 from swarmsim.scenario.workload.data_risks import RiskKind, data_risks
 from swarmsim.scenario.workload.first_start import ignored_variables
 from swarmsim.scenario.workload.images import SERVER_ARGUMENT, version_of
@@ -29,7 +29,11 @@ def image_of(row: KnownImage) -> str:
 @every_row
 def test_a_row_has_a_source_and_a_version_or_neither(row: KnownImage) -> None:
     assert bool(row.sources) == bool(row.checked)
-    assert all(re.fullmatch(r"https://\S+|[\w.-]+/[\w.-]+@[\w.-]+:\S+", source) for source in row.sources)
+    assert (row.subfolders is not None) == bool(row.subfolders_source)
+    assert bool(row.moving_tags) == bool(row.tags_source)
+    assert not row.moving_tags or row is rows_for(row.repository)[0]
+    sources = filter(None, (*row.sources, row.subfolders_source, row.tags_source))
+    assert all(re.fullmatch(r"https://\S+|[\w.-]+/[\w.-]+@[\w.-]+:\S+", source) for source in sources)
     assert row.upgrade in SETTINGS["upgrade"].schema["enum"]
     if row.upgrade in ("same-major", "next-series"):  # these can give an error
         assert row.sources and row.upgrade_source
