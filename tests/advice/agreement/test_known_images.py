@@ -199,7 +199,9 @@ def test_a_baseline_that_took_a_build_number_for_a_version_passes_the_same_stack
     assert list(moved_data(site, DataPlaces.from_json(record))) == []
 
 
-@pytest.mark.parametrize(("tag", "is_certain"), [("17", [True]), ("latest", [True]), ("bullseye", [False]), ("16.4", [])])
+@pytest.mark.parametrize(
+    ("tag", "is_certain"), [("17", [True]), ("latest", [True]), ("bullseye", [False]), ("16.4", [])]
+)
 def test_a_baseline_doubts_a_tag_without_the_major_version(tag: str, is_certain: list[bool]) -> None:
     baseline = data_places(scenario(db=store("postgres:16", PG)))
 
