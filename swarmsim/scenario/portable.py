@@ -1,4 +1,7 @@
-"""Makes a scenario's data fit to be given to someone else: it carries its stack files, and has no secrets."""
+"""Makes a scenario's data fit to be given to someone else: it carries its stack files, and has no secrets.
+
+`values_left` is the last check of a link or a saved failure. It reads the finished text, whichever steps made it.
+"""
 
 from __future__ import annotations
 
@@ -6,14 +9,15 @@ import json
 import os
 import re
 from base64 import b64encode
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from copy import deepcopy
 from itertools import zip_longest
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 from zlib import crc32
 
+from swarmsim.api.image_names import split_tag
 from swarmsim.errors import ScenarioError
 from swarmsim.swarm.manager.validation import MAX_SECRET_SIZE
 from .compose.interpolation import Use, uses_in
@@ -50,6 +54,30 @@ _PLAIN_OPTIONS = ("type", "device", "share", "max-size", "max-file")
 _SIMULATED_ARGUMENT = re.compile(
     r"--providers\.(docker|swarm)[\w.]*(=\w+)?|--entrypoints\.[\w.]+address=\S+", re.IGNORECASE
 )
+#: A hidden value with fewer characters, such as `1` or `yes`, has another meaning wherever else a scenario has it.
+MIN_SECRET_LENGTH = 4
+#: Matches a value that can be inside another word by chance, as `test` is in `latest`.
+_SHORT_WORD = re.compile(r".{1,3}|[A-Za-z]{4,7}")
+
+
+class Value(NamedTuple):
+    """The value of a variable, or a part of the image's name in it: the registry's host, or a part of the path."""
+
+    variable: str
+    text: str
+    is_word: bool  # it is replaced only as a whole word or number, so `1` is not in `w1` or `1.27`
+
+    @property
+    def is_name(self) -> bool:
+        """Whether it only repeats the variable's name, as the stand-in of an unset variable does."""
+        return self.text == self.variable.lower().replace("_", "-")
+
+    @property
+    def pattern(self) -> str:
+        """Match the text as it is, in small letters, or escaped as in a file."""
+        forms = dict.fromkeys([self.text, self.text.lower(), json.dumps(self.text, ensure_ascii=False)[1:-1]])
+        pattern = "|".join(map(re.escape, forms))
+        return rf"(?<![^\W_])(?<!\d\.(?=\d))(?:{pattern})(?![^\W_]|(?<=\d)\.\d)" if self.is_word else pattern
 
 
 def with_stack_items(data: ScenarioData) -> ScenarioData:
@@ -141,6 +169,52 @@ def variable_uses(data: ScenarioData) -> list[Use]:
     for owner, _ in stack_owners(data):
         parts += [(tuple(path.split(".")), value) for path, value in (owner.get("set") or {}).items()]
     return [use for path, part in parts for use in uses_in(part, path, "", lambda path: 0)]
+
+
+def values_left(text: str, original: ScenarioData) -> list[Value]:
+    """Return the values of the original's variables that a finished text has, for whatever reason."""
+
+    def is_left(value: Value) -> bool:
+        pattern = value._replace(is_word=value.is_word and len(value.text) < MIN_SECRET_LENGTH).pattern
+        return bool(re.search(pattern, text, re.IGNORECASE))
+
+    return list(filter(is_left, variable_values(original)))
+
+
+def variable_values(data: ScenarioData) -> Iterator[Value]:
+    """Yield each value, and the parts of an image's name in it, except for a part that is also a service's name."""
+    all_uses = variable_uses(data)
+    services = {name for content in _stack_contents(data) for name in content.get("services") or ()}
+    for name, value in (pair for owner in variable_owners(data) for pair in owner["env"].items()):
+        uses, text = [use for use in all_uses if use.name == name], "" if value is None else str(value)
+        is_word = not any(re.search(r"[^\W_]•|•[^\W_]|¤•|•¤|\d\.•|•\.\d", use.context) for use in uses)
+        parts = [part.partition(":")[0] for part in image_name_in(text, uses).split("/")]
+        for item in dict.fromkeys([text, *(part for part in parts if part not in services)]):
+            if item:
+                yield Value(name, item, is_word and bool(_SHORT_WORD.fullmatch(item)))
+
+
+def image_name_in(value: str, uses: list[Use]) -> str:
+    """Return the part of a variable's value that is an image's registry or repository, or ""."""
+    contexts = [use.context for use in uses if use.path[-1] == "image"]
+    if any(re.search("•.*/", context) for context in contexts):
+        return value
+    is_name = any(re.search("(^|/)[^/:@]*•", context) for context in contexts)
+    return split_tag(value.partition("@")[0])[0] if is_name else ""
+
+
+def with_replaced(data: Any, new: Mapping[Value, str], numbers: bool = False) -> Any:
+    """Return a copy with the `new` texts in all keys and values. The name in `$NAME` or `${NAME}` stays."""
+    if isinstance(data, Mapping):
+        return {with_replaced(key, new, numbers): with_replaced(item, new, numbers) for key, item in data.items()}
+    if isinstance(data, list | tuple):
+        return [with_replaced(item, new, numbers) for item in data]
+    if not isinstance(data, str) and not (numbers and type(data) is int):
+        return data
+    values = sorted(new, key=lambda value: len(value.text), reverse=True)
+    pattern = "|".join([r"\$\{?\w+", *(f"({value.pattern})" for value in values)])
+    text = re.sub(pattern, lambda match: new[values[match.lastindex - 1]] if match.lastindex else match[0], str(data))
+    return data if text == str(data) else text
 
 
 def _stack_contents(data: ScenarioData) -> list[Keys]:

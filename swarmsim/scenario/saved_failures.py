@@ -1,32 +1,57 @@
 """Leaves the secrets out of a scenario that is saved without being asked for: after a failure, or within a log.
 
 Unlike a portable scenario, it still reads the user's stack files, and keeps the commands and labels that the user wrote
-into the scenario, because components and expectations can read those.
+into the scenario, because components and expectations can read those. Only a hidden variable's value is replaced there
+too. If the run needs the same word, as in the name of an image, it stays. The file does not say so, because that would
+give the value away.
 """
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Mapping
 from typing import Any
 
 from .catalogue import catalogue
+from .files.hidden_values import placeholder_for
 from .files.writer import ScenarioData
-from .portable import with_contents, without_secrets
+from .portable import (
+    MIN_SECRET_LENGTH,
+    latest_contents,
+    values_left,
+    with_contents,
+    with_replaced,
+    with_stack_items,
+    without_secrets,
+)
 
 #: Matches the keys, and the paths of a stack's `set`, under which the values are replaced.
 _SECRET_KEY = re.compile(r"env|body|(.*\.)?environment(\..*)?")
 #: Matches the variables that decide a run, apart from the catalogue's settings for data folders.
 _SIMULATED_VARIABLE = re.compile(
-    r"VIRTUAL_HOST|RABBITMQ_(NODENAME|USE_LONGNAME)|ZOO_DATA_LOG_DIR|TRAEFIK_ENTRYPOINTS_\w+ADDRESS"
+    r"VIRTUAL_HOST|RABBITMQ_(NODENAME|USE_LONGNAME)|TRAEFIK_ENTRYPOINTS_\w+ADDRESS"
     r"|TRAEFIK_PROVIDERS_(DOCKER|SWARM)(_[A-Z]*(SECONDS|MODE|DEFAULT|NETWORK))?"
 )
 
 
 def without_variables(data: ScenarioData, file: str) -> ScenarioData:
     """Return the data of the scenario `file` with placeholders in `environment`, `env` and the bodies of requests."""
-    # The stack files tell which variables of `env` are shown.
-    return _merged(data, without_secrets(with_contents(data, file)), is_secret=False)  # type: ignore[no-any-return]
+    original = with_contents(data, file)  # the stack files tell which variables of `env` are shown
+    reduced = without_secrets(original)
+    saved = _merged(data, reduced, is_secret=False)
+    paths = list(latest_contents(with_stack_items(data)))
+    needed = values_left(_as_text([reduced, paths]), original)
+    new = {
+        value: placeholder_for(value.variable)
+        for value in values_left(_as_text(saved), original)
+        if value not in needed and len(value.text) >= MIN_SECRET_LENGTH and not _is_simulated(value.variable)
+    }
+    return with_replaced(saved, new, numbers=True) if new else saved  # type: ignore[no-any-return]
+
+
+def _as_text(data: Any) -> str:
+    return json.dumps(data, ensure_ascii=False, default=str)
 
 
 def _merged(real: Any, reduced: Any, is_secret: bool, name: str = "") -> Any:
@@ -44,4 +69,4 @@ def _is_secret(key: Any) -> bool:
 
 
 def _is_simulated(variable: str) -> bool:
-    return bool(_SIMULATED_VARIABLE.fullmatch(variable)) or any(variable in row.settings for row in catalogue())
+    return bool(_SIMULATED_VARIABLE.fullmatch(variable)) or any(variable in row.all_settings for row in catalogue())

@@ -36,12 +36,15 @@ A moment that does not occur in the run is left out, with a note. In Python, it 
 LINKS = """\
 ## Variables in a link
 
-The dialog of **Share…** lists each variable as replaced or kept:
+The dialog of **Share…** searches the link's finished text, and lists each variable as replaced or kept:
 
-- A name, such as a tag, a label's value, a host or a plugin, is replaced wherever it appears, also in the nodes and
-  in your actions. You can choose to keep these values. A renamed node or service gets other random delays.
-- A value is kept if the run would change without it, as with a role, a port or a duration.
-- A [hidden value](../stacks.md#hidden-values) is always replaced."""
+- A tag, an account number, an address or any other name is replaced wherever it appears, also in the nodes and in your
+  actions. So are the registry and repository of an image that came from a variable, apart from a service's name. You
+  can choose to keep these values. A renamed node or service gets other random delays.
+- A value is kept if the run would change without it, as with a role, a port, a duration or the image `postgres`.
+- A [hidden value](../stacks.md#hidden-values) is always replaced in its variable.
+- A variable is also listed as kept if the text has its value for another reason, as with a password that is a
+  service's name, or with the value `1`. The link does not tell its receiver so."""
 
 SAVED_TESTS = """\
 ## Saved tests

@@ -7,9 +7,9 @@ the whole scenario. Whether that changes the run, as it does for a role or a dur
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from contextlib import suppress
-from typing import Any
+from itertools import product
 
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.run import run
@@ -19,7 +19,17 @@ from swarmsim.scenario.compose.stand_ins import stand_in_values
 from swarmsim.scenario.deployment.placement_check import constraints_of, satisfies
 from swarmsim.scenario.files.writer import ScenarioData, as_file
 from swarmsim.scenario.options.variables import is_shown
-from swarmsim.scenario.portable import variable_owners, variable_uses
+from swarmsim.scenario.portable import (
+    MIN_SECRET_LENGTH,
+    Value,
+    image_name_in,
+    latest_contents,
+    values_left,
+    variable_owners,
+    variable_uses,
+    variable_values,
+    with_replaced,
+)
 from swarmsim.scenario.workload.images import name_and_tag
 from swarmsim.trace.events import TaskChanged
 from .pasted import scenario_of_text
@@ -29,19 +39,34 @@ from .session import MIN_DURATION
 _NOT_A_NAME = re.compile(r"^/|\d\.\d+\.\d|0{64}")
 
 
+def without_copied_secrets(data: ScenarioData, played: ScenarioData) -> ScenarioData:
+    """Return the result of `without_secrets` without the hidden values that the user also typed into nodes or actions.
+
+    A word that the stack has too is left alone, because replacing it would show which word the secret is.
+    """
+    shown = {use.name for use in variable_uses(data) if is_shown(use)}
+    stacks = {key: item for key, item in data.items() if key not in ("cluster", "timeline")}
+    in_stacks = values_left(as_file(stacks | {"deployed": latest_contents(data)}, []), played)
+    left = (value for value in values_left(as_file(data, []), played) if value not in in_stacks)
+    copied = [value for value in left if value.variable not in shown and len(value.text) >= MIN_SECRET_LENGTH]
+    return _without_values(data, copied)
+
+
 def with_stand_ins(data: ScenarioData) -> ScenarioData:
     """Return the result of `without_secrets` with a stand-in for each further variable that does not decide the run."""
-    uses = variable_uses(data)
-    shown = {use.name for use in uses if is_shown(use)}
-    names = dict.fromkeys(name for owner in variable_owners(data) for name in owner["env"] if name in shown)
-    if not names:
+    shown = {use.name for use in variable_uses(data) if is_shown(use)}
+    return _without_values(data, [value for value in variable_values(data) if value.variable in shown])
+
+
+def _without_values(data: ScenarioData, values: list[Value]) -> ScenarioData:
+    if not values:
         return data
     original = _Course(data)
 
     def replace_each(is_accepted: Callable[[ScenarioData], object]) -> ScenarioData:
         result = data
-        for name in names:
-            for attempt in _attempts(result, name, uses):
+        for name in dict.fromkeys(value.variable for value in values):
+            for attempt in _attempts(result, name, [value for value in values if value.variable == name]):
                 with suppress(SwarmsimError):  # a name is no number, duration or mode
                     if is_accepted(attempt):
                         result = attempt
@@ -56,41 +81,41 @@ def with_stand_ins(data: ScenarioData) -> ScenarioData:
     return replace_each(lambda attempt: _Course(attempt).is_like(original))
 
 
-def _attempts(data: ScenarioData, name: str, uses: list[Use]) -> Iterator[ScenarioData]:
-    """Yield the data with the variable's values replaced everywhere, and then only in the variable and the cluster.
+def _attempts(data: ScenarioData, name: str, values: list[Value]) -> Iterator[ScenarioData]:
+    """Yield the data with a variable's values replaced everywhere, and then in fewer and fewer places.
 
-    The second is for a value such as `1` or `test`, which the files also have with another meaning.
+    Those are for a value such as `1` or `test`, which the files also have with another meaning.
     """
-    stand_in = stand_in_values([use._replace(operator="", default="", declared="") for use in uses], {})[name]
-    if not _NOT_A_NAME.search(stand_in):
-        stand_in = name.lower().strip("_").replace("_", "-")
-    values = dict.fromkeys(str(owner["env"].get(name) or "") for owner in variable_owners(data))
-    new = {value: stand_in + f"-{n}" * (n > 1) for n, value in enumerate(filter(None, values), 1)}
-    is_word = not any(re.search(r"[^\W_]•|•[^\W_]|¤•|•¤", use.context) for use in uses if use.name == name)
-    for is_everywhere in [True] * any(map(str.isalpha, "".join(new))) + [False]:
-        elsewhere = new if is_everywhere else {}
-        attempt = _replaced(data, elsewhere, is_word)
-        attempt["cluster"] = _replaced(data.get("cluster") or {}, new, is_word)
+    tried: list[ScenarioData] = []
+    places = (list(data), ["cluster", "timeline"], ["cluster"])
+    for new, keys, numbers in product(_stand_ins(name, values, variable_uses(data)), places, (True, False)):
+        attempt = {key: with_replaced(item, new if key in keys else {}, numbers) for key, item in data.items()}
         for before, owner in zip(variable_owners(data), variable_owners(attempt), strict=False):
             owner["env"] = {
-                key: new.get(str(value), value) if key == name else _replaced(value, elsewhere, is_word)
-                for key, value in before["env"].items()
+                key: with_replaced(item, new, numbers) if key == name or "env" in keys else item
+                for key, item in before["env"].items()
             }
-        yield attempt
+        if attempt not in tried:
+            tried.append(attempt)
+            yield attempt
 
 
-def _replaced(data: Any, new: Mapping[str, str], is_word: bool) -> Any:
-    """Return a copy with the `new` texts in all keys and values. The name in `$NAME` or `${NAME}` stays."""
-    if isinstance(data, Mapping):
-        return {_replaced(key, new, is_word): _replaced(item, new, is_word) for key, item in data.items()}
-    if isinstance(data, list | tuple):
-        return [_replaced(item, new, is_word) for item in data]
-    if not isinstance(data, str) or not new:
-        return data
-    new = {value.lower(): text for value, text in new.items()} | dict(new)  # constraints ignore case
-    pattern = "|".join(map(re.escape, sorted(new, key=len, reverse=True)))
-    pattern = rf"(?<![^\W_])(?:{pattern})(?![^\W_])" if is_word else pattern
-    return re.sub(r"\$\{?\w+|" + pattern, lambda match: new.get(match[0], match[0]), data)
+def _stand_ins(name: str, values: list[Value], uses: list[Use]) -> Iterator[dict[Value, str]]:
+    """Yield a stand-in for each value, and then only for registries, because a name like `postgres` decides the run."""
+    stand_in = stand_in_values([use._replace(operator="", default="", declared="") for use in uses], {}).get(name, "")
+    if not _NOT_A_NAME.search(stand_in):
+        stand_in = name.lower().strip("_").replace("_", "-")
+    new = {value: stand_in + f"-{n}" * (n > 1) for n, value in enumerate(dict.fromkeys(values), 1)}
+    images = {value: image_name_in(value.text, [use for use in uses if use.name == name]) for value in new}
+    # Docker knows a registry by its dot or port.
+    hosts = {value: f"{new[value]}.example" for value in new if "." in value.text and images[value] == value.text}
+    parts = {value: text for value, text in (new | hosts).items() if not re.search("[/:@]", value.text)}
+    for value, image in images.items():
+        if image:  # an action can have the same name with another tag
+            new[value] = with_replaced(image, parts) + f":{new[value]}" * (image != value.text)
+    yield new
+    if registries := {value: text for value, text in hosts.items() if value in parts}:
+        yield registries
 
 
 class _Course:

@@ -11,7 +11,8 @@ It adds these operations to `session.Session`:
                 prune
     nodes       nodes                   simulate again with these nodes (see `nodes.Row`); `setup` has the present ones
     share       keep                    return the run as a `file` without secrets or other files, and the variables
-                                        `replaced` and `kept` in it; with `keep`, the `optional` ones are kept too
+                                        whose values its text has (`kept`) or lacks (`replaced`); with `keep`, the
+                                        `optional` ones are kept too
     save_test   copy, stepwise          return a regression test: its `file`, `name` and `command`, a `remark`, and the
                                         files that it `reads`; with `copy`, it carries the `own_files` instead
     continue_test                       after `stepwise`, do one run, and return the `runs_left` or else the test
@@ -33,9 +34,9 @@ from swarmsim.scenario.deployment.placement_check import unmet_constraint_warnin
 from swarmsim.scenario.files.stamp import SESSION, Stamp
 from swarmsim.scenario.files.writer import ScenarioData, as_file
 from swarmsim.scenario.loader import Scenario
-from swarmsim.scenario.portable import latest_contents, variable_owners, with_contents, without_secrets
+from swarmsim.scenario.portable import latest_contents, values_left, variable_owners, with_contents, without_secrets
 from swarmsim.text import join_and
-from .links import with_stand_ins
+from .links import with_stand_ins, without_copied_secrets
 from .nodes import node_settings, read_rows, row_of, with_nodes, with_shared_defaults
 from .own_stack import OwnStack, empty_file_notes, read_own_stack
 from .pasted import scenario_of_text
@@ -124,13 +125,17 @@ class Playground(Session):
             scenario_of_text(as_file(kept, []))
         except SwarmsimError as error:
             raise SwarmsimError(f"This run does not fit into a link.\n{error}") from None
+        kept = without_copied_secrets(kept, played)
         reduced = with_stand_ins(kept)
         data = kept if request.get("keep") else reduced
-        replaced = _differing_variables(played, data)
+        changed = _differing_variables(played, data)
         comments = [f"Question: {self.question}", "Played by hand."]
-        text = as_file(data, [*comments, _REPLACED + ", ".join(replaced)] if replaced else comments, Stamp(SESSION))
-        unchanged = [name for name in dict(_variables(played)) if name not in replaced]
-        names = {"replaced": replaced, "kept": unchanged, "optional": _differing_variables(kept, reduced)}
+        text = as_file(data, [*comments, _REPLACED + ", ".join(changed)] if changed else comments, Stamp(SESSION))
+        # Only the sender learns what is left: it would tell the receiver that a password is a word of the text.
+        left = {value.variable for value in values_left(text, played) if not value.is_name}
+        replaced = [name for name in changed if name not in left]
+        others = [name for name in dict(_variables(played)) if name not in replaced]
+        names = {"replaced": replaced, "kept": others, "optional": _differing_variables(kept, reduced)}
         return {"file": text, "has_variables": bool(_variables(data)), **names}
 
     def op_save_test(self, request: Request) -> Answer:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from base64 import urlsafe_b64decode
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -377,6 +378,29 @@ def test_a_link_has_no_replaced_value_in_its_nodes_and_its_service_runs(browser:
 
     assert "bigbank" not in text
     assert swarmsim.run(scenario_of_text(text)).history.services.by_name["stack_app"].running.now == 1
+
+
+def test_the_text_beside_the_link_is_its_content_and_lacks_a_number_from_an_action(browser: Browser) -> None:
+    text = "services: {web: {image: '${ACCOUNT}.registry.example/web:1', ports: ['${PORT}:80']}}"
+    with play(browser) as user:
+        page = user.page
+        user.press("Open…")
+        page.fill("#scenario", text)
+        page.get_by_label("ACCOUNT", exact=True).fill("481516234299")
+        user.press("Run")
+        user.wait(10)
+        user.session.op_act({"action": {"update": "stack_web", "image": "481516234299.registry.example/web:2"}})
+        user.press("Share…")
+        expect(page.locator("#replaced")).to_contain_text("ACCOUNT")
+        expect(page.locator("#kept")).to_contain_text("PORT")
+        user.press("Make the link")
+
+        encoded = page.get_by_label("Link", exact=True).input_value().partition("&scenario=")[2]
+        shown = page.locator("dialog pre").text_content()
+
+    assert urlsafe_b64decode(encoded + "==").decode() == shown
+    assert "registry.example/web:2" in shown
+    assert "481516234299" not in shown
 
 
 def test_the_file_for_the_browser_leads_to_the_page(browser: Browser, monkeypatch: pytest.MonkeyPatch) -> None:

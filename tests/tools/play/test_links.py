@@ -98,7 +98,8 @@ def test_a_value_of_any_form_is_replaced(keys: str, value: str) -> None:
     shared = tab.do("share")
 
     data = scenario_of_text(shared["file"]).data
-    assert shared["replaced"] == ["V"]
+    is_in_text = value in ("test", "env", "1")  # as a key, or as the number of managers
+    assert (shared["replaced"], shared["kept"]) == (([], ["V"]) if is_in_text else (["V"], []))
     assert value.lower() not in str([data["env"], data["cluster"] if len(value) > 1 else ""]).lower()
     assert_same_run(tab, shared)
 
@@ -201,6 +202,39 @@ timeline:
 """)
         tab = Tab(Playground(swarmsim.load(tmp_path / "run.yaml")))
         tab.advance(10 * S)
-        return {key: tab.do("share", keep=keep)[key] for key in ("file", "replaced", "kept", "optional")}
+        return {key: tab.do("share", keep=keep)[key] for key in ("file", "optional")}
 
     assert link("web") == link("a-much-longer-password")
+
+
+@pytest.mark.parametrize("value", ["worker", "Worker"])
+def test_a_secret_that_the_stack_has_as_another_word_is_listed_as_kept(value: str) -> None:
+    shared = played("environment: {A: $V}", {"V": value}).do("share")
+
+    assert (shared["replaced"], shared["kept"]) == ([], ["V"])
+    assert shared["file"] == played("environment: {A: $V}", {"V": "hunter2"}).do("share")["file"]
+
+
+def test_the_stand_in_of_an_unset_secret_is_not_listed_as_kept() -> None:
+    assert played("environment: {DB_PASSWORD: $PASSWORD}", {}).do("share")["kept"] == []
+
+
+@pytest.mark.parametrize(
+    ("image", "value", "kept"),
+    [("${V}", "10.9.8.7:5000/postgres:16", ["V"]), ("${V}/postgres:16", "10.9.8.7:5000", [])],
+)
+def test_a_known_image_keeps_its_name_but_not_its_registry(image: str, value: str, kept: list[str]) -> None:
+    tab = played(f"image: '{image}'", {"V": value})
+
+    shared = tab.do("share")
+
+    assert shared["kept"] == kept
+    assert "10.9.8.7" not in shared["file"]
+    assert "/postgres:16" in shared["file"]
+    assert_same_run(tab, shared)
+
+
+def test_a_value_inside_a_longer_word_is_listed_as_kept() -> None:
+    shared = played("image: 'app:${V}', hostname: thebigbankhost", {"V": "bigbank"}).do("share")
+
+    assert (shared["replaced"], shared["kept"]) == ([], ["V"])

@@ -37,6 +37,7 @@ export async function shareRun(page, keep = false) {
   const shared = await page.actions.requestForDialog({ op: "share", keep });
   if (!shared) return;
   const leftOut = "Commands, environment values and those of most labels and options are replaced.";
+  const whyKept = "The run uses them, or the text has the same word for something else.";
   const box = h("input", { type: "checkbox", checked: keep, onchange: () => shareRun(page, !keep) });
   const [optional, replaced, kept] = [shared.optional, shared.replaced, shared.kept].map((names) => names.join(", "));
   const body = [
@@ -44,7 +45,7 @@ export async function shareRun(page, keep = false) {
     h("pre", { tabindex: 0 }, shared.file),
     optional && h("label.rule", null, box, `Keep the values of ${optional}`),
     replaced && h("p", { id: "replaced" }, `The link has other values for ${replaced}, and tells its receiver so.`),
-    kept && h("p", { id: "kept" }, `The link keeps the values of ${kept}, which the run uses.`),
+    kept && h("p", { id: "kept" }, `The link keeps the values of ${kept}, or parts of them. `, whyKept),
   ];
   page.actions.openDialog("Share this run", body, "Make the link", () => showLink(page, shared.file), "share");
 }
@@ -55,6 +56,7 @@ function showLink(page, file) {
   const reach =
     "This address works only on this computer. Others can add the part from # on to the address of their own playground.";
   const body = [
+    h("pre", { tabindex: 0 }, file),
     h("textarea", { "aria-label": "Link", rows: 5, readonly: true, onfocus: (event) => event.target.select() }, link),
     isLocal && h("p.hint", null, reach),
   ];
