@@ -49,7 +49,7 @@ services:
     secrets: [key]
     configs: [conf]
   db:
-    image: postgres
+    image: postgres:17
     environment: [POSTGRES_PASSWORD=<list>, SHELL=$FROM_SHELL]
     volumes: ["data:/var/lib/postgresql/data", "share:/share"]
     deploy: {placement: {constraints: [node.hostname == w1]}}
