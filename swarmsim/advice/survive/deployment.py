@@ -13,7 +13,6 @@ import os
 import pickle
 import sys
 import threading
-import warnings
 from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import NamedTuple
@@ -22,6 +21,7 @@ from swarmsim.runner.description import may_lose_routes, observes_gossip
 from swarmsim.runner.gc_tuning import infrequent_gc
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import Result
+from swarmsim.runner.threads import own_repeaters, without_repeaters
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureCase
 from .early_stop import EarlyStop
@@ -108,29 +108,29 @@ class CachedDeployment:
 
 
 def _can_fork() -> bool:
-    """Return whether forking is safe: on Linux, with no extra thread but the one that watches a worker's parent."""
-    return sys.platform == "linux" and hasattr(os, "fork") and threading.active_count() <= 2
+    """Return whether forking is safe: on Linux, with no other threads than those that stop for a fork."""
+    return sys.platform == "linux" and hasattr(os, "fork") and threading.active_count() <= 1 + len(own_repeaters())
 
 
 def _call_in_fork[T](work: Callable[[], T]) -> T | None:
     """Call `work` in a forked child. Return None on any failure, so that the caller repeats the work unforked."""
     read_fd, write_fd = os.pipe()
     with open(read_fd, "rb") as reader, open(write_fd, "wb") as writer:
-        try:
-            with warnings.catch_warnings(action="ignore", category=DeprecationWarning):  # the watcher thread is safe
-                child = os.fork()
-        except OSError:
-            return None
-        if not child:
-            code = 1
+        with without_repeaters():
             try:
-                gc.freeze()  # otherwise the collector touches every page, which forces a copy
-                reader.close()
-                writer.write(pickle.dumps(work()))
-                writer.flush()
-                code = 0
-            finally:
-                os._exit(code)
+                child = os.fork()
+            except OSError:
+                return None
+            if not child:
+                code = 1
+                try:
+                    gc.freeze()  # otherwise the collector touches every page, which forces a copy
+                    reader.close()
+                    writer.write(pickle.dumps(work()))
+                    writer.flush()
+                    code = 0
+                finally:
+                    os._exit(code)
         writer.close()
         data = reader.read()
     result: T | None = pickle.loads(data) if os.waitpid(child, 0)[1] == 0 else None

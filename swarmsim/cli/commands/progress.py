@@ -31,7 +31,8 @@ def progress_bar() -> Iterator[Callable[[int, int], None]]:
     columns = (BarColumn(), MofNCompleteColumn(), TimeElapsedColumn())
     # Output for the terminal appears above the bar. Output for a file or pipe must still go there.
     console = Console(stderr=True, soft_wrap=True)
-    with Progress(*columns, console=console, transient=True, redirect_stdout=sys.stdout.isatty()) as bar:
+    bar = Progress(*columns, console=console, transient=True, redirect_stdout=sys.stdout.isatty(), auto_refresh=False)
+    with bar, repeating(0.1, lambda _: bar.refresh()):  # rich's own thread would not stop for a fork
         runs = bar.add_task("runs", total=None)
         yield lambda done, total: bar.update(runs, completed=done, total=total)
 

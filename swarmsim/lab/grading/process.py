@@ -23,6 +23,7 @@ from tempfile import TemporaryDirectory
 from swarmsim.runner.batch.processes import workers_are_forked
 from swarmsim.runner.batch.record import seeds_argument
 from swarmsim.runner.gc_tuning import GC_THRESHOLDS
+from swarmsim.runner.threads import without_repeaters
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.signals import TERMINATION_SIGNALS
 from swarmsim.text import shell_quote
@@ -73,7 +74,8 @@ class StageProcess:
         copy.write_bytes(source)
         context = multiprocessing.get_context("fork") if workers_are_forked() else multiprocessing.get_context("spawn")
         self._process = context.Process(target=_main, args=(job, copy, self._report, self._run_seconds))
-        self._process.start()
+        with without_repeaters():
+            self._process.start()
         self.sentinel = self._process.sentinel
 
     def is_over(self) -> bool:

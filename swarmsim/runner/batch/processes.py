@@ -4,6 +4,9 @@ A plain `concurrent.futures` pool would finish all submitted runs after Ctrl-C, 
 the parent were killed. Here only the parent handles Ctrl-C, and sends SIGTERM to the workers. That ends a worker
 immediately, unless it is running a user's command and must first clean up. Each worker also exits when the parent does.
 
+swarmsim's own threads end before workers are forked. A program that has further threads should choose `spawn` with
+`multiprocessing.set_start_method`.
+
 Inside `with on_dask(address):`, all pools use a Dask cluster instead, without any change to their callers.
 """
 
@@ -27,6 +30,7 @@ from typing import Any
 from swarmsim.scenario.compose.reader import _PIPED, set_standard_input
 from swarmsim.signals import TERMINATION_SIGNALS, postponing
 from swarmsim.terminal import replace_unencodable_output
+from ..threads import Repeater, without_repeaters
 from .fingerprint import ScenarioLoader
 from .pickling import call_serialized, serialize
 
@@ -34,8 +38,11 @@ from .pickling import call_serialized, serialize
 MAX_PROCESSES_ON_WINDOWS = 61
 #: The real seconds that a worker has to clean up after SIGTERM.
 CLEANUP_SECONDS = 30
+#: The real seconds after which a worker checks again that its parent is alive.
+PARENT_CHECK_SECONDS = 0.1
 
 _dask_clients: list[Any] = []  # the last one is in use
+_forked_pools: dict[_ProcessPool, threading.Thread] = {}  # those that have workers, each with the thread that uses it
 
 
 @contextmanager
@@ -91,7 +98,7 @@ def worker_pool(
         processes = min(processes, MAX_PROCESSES_ON_WINDOWS) if sys.platform == "win32" else processes
         if prepare is not None and not workers_are_forked():
             prepare = partial(call_serialized, serialize(prepare))
-        pool = ProcessPoolExecutor(processes, _start_context(), _init_worker, (prepare, piped_input()))
+        pool = _ProcessPool(processes, prepare)
     try:
         yield pool
     except BaseException:
@@ -108,6 +115,32 @@ def _start_context() -> BaseContext:
     chosen = multiprocessing.get_start_method(allow_none=True)
     # Python itself sets its default, `forkserver`, as soon as any library uses multiprocessing.
     return multiprocessing.get_context("fork" if sys.platform == "linux" and chosen != "spawn" else chosen)
+
+
+class _ProcessPool(ProcessPoolExecutor):
+    """A pool that forks its workers while none of swarmsim's threads runs.
+
+    A pool has threads itself. So one whose results are still being read first finishes its submitted work, and forks
+    new workers when it gets more.
+    """
+
+    def __init__(self, processes: int, prepare: Callable[[], object] | None) -> None:
+        self._open = partial(super().__init__, processes, _start_context(), _init_worker, (prepare, piped_input()))
+        self._open()
+
+    def _launch_processes(self) -> None:
+        """Python calls this for the first work of a pool, and only if the pool forks."""
+        for pool, user in _forked_pools.copy().items():
+            if user is threading.current_thread():
+                pool.shutdown()
+                pool._open()
+        with without_repeaters():
+            super()._launch_processes()
+        _forked_pools[self] = threading.current_thread()
+
+    def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
+        _forked_pools.pop(self, None)
+        super().shutdown(wait, cancel_futures=cancel_futures)
 
 
 class _InlineExecutor(Executor):
@@ -161,15 +194,14 @@ def _init_worker(prepare: Callable[[], object] | None, piped: bytes | None) -> N
     replace_unencodable_output()  # a component may print
     parent = multiprocessing.parent_process()
     if parent is not None:
-        threading.Thread(target=_exit_with_parent, args=(parent.sentinel,), daemon=True).start()
+        Repeater(PARENT_CHECK_SECONDS, lambda _: None if parent.is_alive() else _exit_worker()).start()
     if piped is not None:
         set_standard_input(piped)
     if prepare is not None:
         prepare()
 
 
-def _exit_with_parent(parent: int) -> None:
-    wait([parent])
+def _exit_worker() -> None:
     os.kill(os.getpid(), signal.SIGTERM)
     time.sleep(CLEANUP_SECONDS)
     os._exit(1)
