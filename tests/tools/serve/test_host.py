@@ -19,6 +19,11 @@ from swarmsim.tools.scripts.testing import ServedSwarm
 from tests.tools.serve.clients import TIMEOUT, needs_cli, send, service
 from tests.tools.serve.clients import client as http_client
 
+#: `precpu_stats` as Docker 29.7.2 sends it with `one-shot`.
+NO_SAMPLE = {
+    "cpu_usage": {"total_usage": 0, "usage_in_kernelmode": 0, "usage_in_usermode": 0},
+    "throttling_data": {"periods": 0, "throttled_periods": 0, "throttled_time": 0},
+}
 IMAGES = {
     "shop": {"commands": {"migrate *": {"output": "done", "takes": "40s"}, "check": {"exit": 3}}, "cpu": 0.25},
     "gone": {"fail": "pull"},
@@ -187,6 +192,43 @@ def test_run_exec_and_stats_return_configured_results_or_refuse(swarm: ServedSwa
     assert cpus_in_use() == 0.25
     client.services.get("web").update(labels={"x-sim.cpu": "2"})
     assert cpus_in_use() == 2
+
+
+@pytest.mark.parametrize(
+    ("query", "has_previous"),
+    [("stream=false", True), ("stream=false&one-shot=false", True), ("stream=false&one-shot=true", False)],
+)
+def test_one_shot_statistics_have_no_previous_sample(
+    swarm: ServedSwarm, client: Any, query: str, has_previous: bool
+) -> None:
+    data = send(swarm, f"GET /containers/{deploy(swarm, client).id}/stats?{query}").data
+
+    assert "system_cpu_usage" in data["cpu_stats"]
+    assert (data["precpu_stats"] != NO_SAMPLE, data["preread"] != "0001-01-01T00:00:00Z") == (has_previous,) * 2
+
+
+def test_a_stream_of_statistics_has_a_previous_sample_from_its_second_item(swarm: ServedSwarm, client: Any) -> None:
+    container = deploy(swarm, client)
+    with closing(http_client(swarm)) as connection:
+        connection.request("GET", f"/containers/{container.id}/stats")
+        stream = connection.getresponse()
+        first = json.loads(stream.readline())
+        swarm.step("2s")
+        second = json.loads(stream.readline())
+
+    assert (first["precpu_stats"], first["preread"]) == (NO_SAMPLE, "0001-01-01T00:00:00Z")
+    assert second["precpu_stats"].keys() == second["cpu_stats"].keys() > NO_SAMPLE.keys()
+    assert send(swarm, f"GET /containers/{container.id}/stats?one-shot=true").status == 400
+
+
+def test_a_stopped_container_has_no_sample(swarm: ServedSwarm, client: Any) -> None:
+    container = deploy(swarm, client)
+    container.kill()
+    swarm.step("1s")
+
+    data = container.stats(stream=False)
+
+    assert data["cpu_stats"] == data["precpu_stats"] == NO_SAMPLE
 
 
 def test_docker_stats_is_refused_or_does_not_wait_for_events(swarm: ServedSwarm, client: Any) -> None:

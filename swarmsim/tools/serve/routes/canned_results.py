@@ -30,7 +30,7 @@ from swarmsim.scenario.steps.daemon.api_filters import flag, invalid
 from swarmsim.scenario.steps.daemon.local_images import find_image, image_name
 from swarmsim.text import shell_quote
 from swarmsim.world.sim.container import Container
-from ..container_json import Json, default_fields, name_of
+from ..container_json import ZERO_TIME, Json, default_fields, name_of
 from ..local_state import ContainerCommand
 from ..protocol import DaemonRequest, Routes, StreamResponse, encode_json, json_response, not_simulated, read_body
 from .containers import container_settings, find_container, has_statistics, image_settings, no_statistics_error
@@ -39,6 +39,13 @@ from .containers import container_settings, find_container, has_statistics, imag
 MAX_EXECS = 1000
 STDOUT, STDERR = 1, 2
 _NETWORK_COUNTERS = {f"{side}_{name}": 0 for side in ("rx", "tx") for name in ("bytes", "packets", "errors", "dropped")}
+
+_THROTTLING = default_fields(0, "periods throttled_periods throttled_time")
+#: Stands for a sample that was not taken. It lacks `system_cpu_usage` and `online_cpus`.
+_NO_SAMPLE = {
+    "cpu_usage": default_fields(0, "total_usage usage_in_kernelmode usage_in_usermode"),
+    "throttling_data": _THROTTLING,
+}
 
 _EXEC_SHAPE = {"Cmd": [str], "Tty": bool}
 _CREATE_SHAPE = {
@@ -266,8 +273,8 @@ def _cpus_needed(call: DaemonRequest, container: Container, settings: Json) -> f
     )
 
 
-def _statistics(call: DaemonRequest, container: Container) -> Json:
-    """Return a container's statistics, with two CPU samples that are one second apart."""
+def _statistics(call: DaemonRequest, container: Container, has_previous: bool = True) -> Json:
+    """Return a container's statistics. The previous CPU sample, if there is one, is a second older."""
     settings, now = container_settings(call, container), call.local.now
     resources, host = container.spec.spec.resources, call.daemon.node.description.resources
     cpus, cpu_limit = call.local.engine.cpus, resources.limits.nano_cpus if resources else 0
@@ -277,11 +284,12 @@ def _statistics(call: DaemonRequest, container: Container) -> Json:
     memory_usage = memory_usage or (resources.reservations.memory_bytes if resources else 0)
 
     def cpu_stats(seconds: int) -> Json:
-        total = used + nano_cpus * (seconds - sampled_at) if container.running else 0
+        if not container.running:
+            return _NO_SAMPLE
+        total = used + nano_cpus * (seconds - sampled_at)
         usage = {"total_usage": total, "usage_in_usermode": total, "usage_in_kernelmode": 0}
-        throttling = default_fields(0, "periods throttled_periods throttled_time")
         system = {"system_cpu_usage": cpus * 10**9 * seconds, "online_cpus": cpus}
-        return {"cpu_usage": usage, **system, "throttling_data": throttling}
+        return {"cpu_usage": usage, **system, "throttling_data": _THROTTLING}
 
     seconds = (now - (container.started_at or 0)) // 10**6 + 1
     # The counter never falls: the current use applies only to the time since the previous sample.
@@ -293,13 +301,13 @@ def _statistics(call: DaemonRequest, container: Container) -> Json:
         **({"os_type": call.local.engine.os} if call.version >= (1, 52) else {}),
         "simulated": True,
         "read": dj.format_time(call.clock(now)),
-        "preread": dj.format_time(call.clock(now) - 10**9),
+        "preread": dj.format_time(call.clock(now) - 10**9) if has_previous else ZERO_TIME,
         "pids_stats": {"current": int(container.running)},
         "blkio_stats": {"io_service_bytes_recursive": None},
         "num_procs": 0,
         "storage_stats": {},
         "cpu_stats": cpu_stats(seconds + 1),
-        "precpu_stats": cpu_stats(seconds),
+        "precpu_stats": cpu_stats(seconds) if has_previous else _NO_SAMPLE,
         "memory_stats": {
             "usage": memory_usage if container.running else 0,
             "limit": (resources.limits.memory_bytes if resources else 0) or host.memory_bytes,
@@ -310,18 +318,22 @@ def _statistics(call: DaemonRequest, container: Container) -> Json:
 
 
 async def container_stats(call: DaemonRequest) -> Any:
+    """Follows moby's daemon/stats.go: `one-shot` and the first item of a stream have no previous sample."""
     container = find_container(call)
     single_sample = "stream" in call.query and not flag(call.query, "stream")
+    one_shot = call.version >= (1, 41) and flag(call.query, "one-shot")
+    if one_shot and not single_sample:
+        raise invalid("cannot have stream=true and one-shot=true")
     if single_sample and call.from_cli:
         call.local.events.end_stats_stream()  # `connection.py` explains this workaround
     if not has_statistics(call, container):
         raise no_statistics_error()
     if single_sample:
-        return _statistics(call, container)
+        return _statistics(call, container, has_previous=container.running and not one_shot)
 
     async def samples() -> AsyncGenerator[bytes]:
         yield b""
-        yield encode_json(_statistics(call, container))
+        yield encode_json(_statistics(call, container, has_previous=False))
         while container.running:
             await call.pacer.sleep(1_000_000, drives=False)
             yield encode_json(_statistics(call, container))
