@@ -5,15 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from swarmsim.advice.findings.finding import Finding
-from swarmsim.api.specs import FailureAction
+from swarmsim.api.specs import FailureAction, Global, Placement
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import join_and, shell_quote
-from .changes import Action
+from .changes import Action, compare
 from .client_exit import WAITS, Endings, is_always_restarted
 from .locations import about
 from .planner import Plan
+from .running import RunningService
 
 COMMAND = "docker stack deploy --detach=false"
 #: The rules that say why a service lacks tasks. Their fix also ends the wait.
@@ -61,11 +62,38 @@ def client_findings(plan: Plan, others: Sequence[Finding]) -> Iterator[Finding]:
             if new.replicas is not None:
                 text += ". Otherwise deploy it with `replicas: 0` once it has finished"
             fix = f"{text}."
+        elif nodes := _idle_nodes(plan, new):
+            why = (
+                "It waits for a running task on every node that keeps an up-to-date task of a global service, even a "
+                f"stopped one. None will run on {join_and(sorted(nodes), 6)}."
+            )
+            fix += f" `docker service update --force {shell_quote(name)}` ends the wait, but restarts all its tasks."
         yield about(plan, name, "warning", "client-waits", message, why, fix=fix)
 
 
 def _is_one_off(plan: Plan, new: ServiceFacts) -> bool:
     return roles(plan.after)[new.name].role is WorkloadRole.JOB and not new.is_job and new.size > 0
+
+
+def _idle_nodes(plan: Plan, new: ServiceFacts) -> dict[str, bool]:
+    """Return the nodes on which the client may expect a task that will not run, each with whether that is certain.
+
+    `globalProgressUpdater` counts each node that has an up-to-date task, even if the node is drained, is down or has
+    lost a label. Only a completed update ends that wait. If the tasks are not known, any inactive node may have one.
+    """
+    running = plan.running.services.get(new.name)
+    if running is None or not isinstance(new.spec.mode, Global) or plan.changes[new.name].action is Action.REPLACED:
+        return {}
+    sent, matching = plan.sent[new.name], [host.name for host in new.matching]
+    nodes = dict.fromkeys(matching if plan.running.files or not running.task_specs else (), False)
+    for task in running.stopped_tasks:
+        is_placed = task.node in matching or (task.spec.placement or Placement()) == (
+            sent.task.placement or Placement()
+        )
+        if task.node and is_placed and compare(RunningService(running.spec, (task.spec,)), sent, ()).outdated is None:
+            nodes[task.node] = not task.may_have_old_ports
+    eligible = {host.name for host in new.eligible}
+    return {node: is_certain for node, is_certain in nodes.items() if node not in eligible}
 
 
 def _endings(plan: Plan) -> dict[str, Endings]:
@@ -82,6 +110,8 @@ def _endings_of(plan: Plan, name: str) -> Endings:
         if ends_unseen and new.update.max_failure_ratio < 1:
             endings.add(_AFTER_EARLY_END[new.update.failure_action])
         return endings
+    if nodes := _idle_nodes(plan, new):
+        endings = {WAITS} if any(nodes.values()) else endings | {WAITS}
     state = running.state if running else None
     has_finished = plan.running.files or (state and state.is_finished)  # between two files, it has had the time
     if _is_one_off(plan, new) and has_finished and not plan.is_simulated(name) and not is_always_restarted(new.spec):

@@ -18,7 +18,16 @@ from swarmsim.api import docker_json
 from swarmsim.api.docker_json.formats import omit_empty
 from swarmsim.api.docker_json.shapes import Json
 from swarmsim.api.present import ServiceNow
-from swarmsim.api.specs import ConfigSpec, FileReference, GlobalJob, NetworkSpec, ReplicatedJob, ServiceSpec, TaskSpec
+from swarmsim.api.specs import (
+    ConfigSpec,
+    FileReference,
+    Global,
+    GlobalJob,
+    NetworkSpec,
+    ReplicatedJob,
+    ServiceSpec,
+    TaskSpec,
+)
 from swarmsim.errors import ApiError, InputError
 from swarmsim.scenario.compose.measured import read_measured
 from swarmsim.scenario.deployment.placement_check import constraints_of
@@ -27,7 +36,7 @@ from swarmsim.scenario.docker_import.inspect_output import SAVE_COMMANDS, Inspec
 from swarmsim.scenario.docker_import.present import PresentService
 from swarmsim.scenario.docker_import.services import for_simulation
 from swarmsim.text import capitalize_first, join_and
-from .running import RunningService, RunningStack
+from .running import RunningService, RunningStack, StoppedTask
 
 #: The networks that every engine has. A spec names them like any other, but nobody creates them.
 _PREDEFINED = ("host", "bridge")
@@ -116,9 +125,11 @@ class RealSwarm:
                 if stored[state.spec] not in task_specs:
                     task_specs.append(stored[state.spec])
         previous = self._parse(data["PreviousSpec"], is_running=False) if data.get("PreviousSpec") else None
-        service = RunningService(spec, tuple(task_specs), tuple(nodes), present.data_nodes(), previous)
+        service = RunningService(spec, tuple(task_specs), tuple(nodes), present.data_nodes())
         service = replace(
             service,
+            stopped_tasks=tuple(self._stopped_tasks(present)),
+            previous=previous,
             has_unlocated_data=present.has_unlocated_data,
             has_data_copies=present.has_data_copies,
             may_have_converted_data=may_have_converted_data(present),
@@ -140,6 +151,16 @@ class RealSwarm:
             failed_on={name: tuple({t.node: None for t in crashes}) for name, crashes in present.crashes.items()},
             last_exit_is_clean=all(task.state == "complete" for task in last_ended),
         )
+
+    def _stopped_tasks(self, present: PresentService) -> Iterator[StoppedTask]:
+        has_ports = any(spec and spec.ports for spec in (present.spec, present.previous))
+        # New ports replace all running tasks, so they cannot have come after the oldest of those.
+        oldest = min((task.record.created_at or 0 for task in present.tasks if task.is_desired), default=0)
+        for task in present.tasks if isinstance(present.spec.mode, Global) else ():
+            is_stopped = not any(other.is_desired for other in present.slots[task.record.node])
+            if is_stopped and task.state != "orphaned" and (template := task.record.data.get("Spec")):
+                spec = self._parse({"Name": present.name, "TaskTemplate": template}, is_running=False).task
+                yield StoppedTask(task.node, spec, has_ports and (task.record.updated_at or 0) < oldest)
 
     def _state(self, present: PresentService) -> ServiceNow:
         specs = {name: self._with_names(spec, is_running=False) for name, spec in present.now.specs.items()}

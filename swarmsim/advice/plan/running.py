@@ -5,12 +5,21 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import reduce
+from typing import NamedTuple
 
 from swarmsim.advice.why.diagnosis import LiveFinding
 from swarmsim.api.present import ServiceNow
 from swarmsim.api.specs import ConfigSpec, NetworkSpec, SecretSpec, ServiceSpec, TaskSpec
 from swarmsim.scenario.compose.loader import Stack
 from swarmsim.scenario.docker_import.times import SwarmTimes
+
+
+class StoppedTask(NamedTuple):
+    """A task that Docker keeps of a global service, on a node where none runs."""
+
+    node: str
+    spec: TaskSpec
+    may_have_old_ports: bool  # that would make it outdated, but Docker does not show a task's ports
 
 
 @dataclass(frozen=True)
@@ -22,6 +31,7 @@ class RunningService:
     nodes: tuple[str, ...] = ()
     #: The nodes on which its slots last had a container, even if they are down now. Empty if they are not known.
     data_nodes: tuple[str, ...] = ()
+    stopped_tasks: tuple[StoppedTask, ...] = ()
     previous: ServiceSpec | None = None  # the spec before its last update
     has_unlocated_data: bool = False  # it may have local data on a node that its tasks no longer show
     has_data_copies: bool = False  # a slot has written to local volumes on more than one node
