@@ -3,6 +3,7 @@
   name: swarmsim plan
   description: Predict what deploying a Docker stack will do, and fail if that is harmful.
   language: python
+  language_version: python3.15  # otherwise pre-commit takes the Python that it runs on, which may be older
   entry: swarmsim plan
   args: [stack.yml, --from-git, HEAD]  # override these, and add your nodes
   # The changed files do not say which stack to plan: one may be an override, or a config file with any name.

@@ -37,15 +37,15 @@ jobs:
       image: python:3.15-bookworm
       options: --init --shm-size 1g
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: "26"
       - run: .ci/run ${{ matrix.part }}
       - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: junit-ci-${{ strategy.job-index }}
           path: build/junit.xml
@@ -67,15 +67,15 @@ jobs:
       image: python:3.15-bookworm
       options: --init --shm-size 1g
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@v7
         with:
           node-version: "26"
       - run: .ci/run nightly ${{ matrix.folders }}
       - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: junit-nightly-${{ strategy.job-index }}
           path: build/junit.xml
@@ -89,10 +89,10 @@ jobs:
       matrix:
         system: [windows-latest, macos-latest]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version-file: .python-version
       - run: python -m pip install --constraint constraints.txt ".[play]" pytest hypothesis docker

@@ -7,8 +7,10 @@ jobs:
   run-autograding-tests:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
-      - run: pipx install ./swarmsim_docker-*.whl
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
+        with: {python-version: "3.15"}
+      - run: pip install ./swarmsim_docker-*.whl
       - id: elections
         uses: classroom-resources/autograding-command-grader@v1
         with: {test-name: elections, command: swarmsim lab check raft.py --stage elections, timeout: 5, max-score: 25}

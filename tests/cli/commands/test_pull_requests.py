@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 import shutil
 import sys
+import tomllib
 from pathlib import Path
 from typing import Any
 
@@ -56,7 +58,7 @@ def check_out_pull_request(folder: Path, tutorial: str, edit: str) -> None:
         git merge --no-ff --no-edit upgrade
         git init ../checkout
         cd ../checkout
-        git fetch --depth {STEPS["actions/checkout@v5"]["with"]["fetch-depth"]} ../origin HEAD
+        git fetch --depth {STEPS["actions/checkout@v7"]["with"]["fetch-depth"]} ../origin HEAD
         git switch --detach FETCH_HEAD
     """
     shell(script, folder / "origin")
@@ -113,6 +115,26 @@ def test_the_workflow_publishes_a_plan_that_failed_and_keeps_the_failure() -> No
 
 def test_the_workflow_expands_no_expression_in_a_script() -> None:
     assert not [name for name, step in STEPS.items() if "${{" in step.get("run", "")]
+
+
+def test_the_hook_and_the_workflows_for_users_ask_for_the_python_that_swarmsim_needs() -> None:
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    version = project["requires-python"].removeprefix(">=")
+    (hook,) = YAML(typ="safe").load(ROOT / ".pre-commit-hooks.yaml")
+    classroom = YAML(typ="safe").load(ROOT / "examples/labs/classroom.yml")
+
+    assert hook["language_version"] == f"python{version}"
+    for workflow in (shown_yaml("ci.md", "plan"), shown_yaml("ci.md", "survive"), classroom):
+        (job,) = workflow["jobs"].values()
+        assert [step["with"]["python-version"] for step in job["steps"] if "setup-python" in str(step)] == [version]
+
+
+def test_all_workflows_use_the_same_version_of_an_action() -> None:
+    files = (".github/workflows/ci.yml", "docs/ci.md", "examples/labs/classroom.yml")
+    text = "".join((ROOT / name).read_text(encoding="utf-8") for name in files)
+    uses = set(re.findall(r"uses: (\S+)@(\S+)", text))
+
+    assert len(uses) == len(dict(uses))
 
 
 @pytest.mark.parametrize(("tutorial", "code"), [(TUTORIAL, 0), (BEFORE_THE_FIX, 1)], ids=["safe", "harmful"])
