@@ -10,12 +10,12 @@ from __future__ import annotations
 import inspect
 import os
 import sys
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from importlib.util import find_spec
 from types import FrameType
 from typing import Any, NamedTuple
 
-from swarmsim.text import shell_join, shell_path
+from swarmsim.text import shell_join, shell_path, without_secrets
 
 #: The Docker client's message when it cannot reach the engine.
 NO_DAEMON = "Cannot connect to the Docker daemon at unix:///var/run/docker.sock. Is the docker daemon running?"
@@ -105,6 +105,11 @@ class Problem:
             return self.text
         full_stop = "" if self.text.endswith(("?", ".")) else "."
         return f"{self.text}{full_stop} {self.offer}"
+
+    def without_secrets(self, data: Any) -> Problem:
+        """Return the problem without the secrets in its file's `data`. A missing file can be named by one, too."""
+        text, offer = (without_secrets(text, data, self.path or ()) for text in (self.text, self.offer))
+        return replace(self, file=self.file if self.line else without_secrets(self.file, data), text=text, offer=offer)
 
     def __str__(self) -> str:
         location = f"{self.file}:{self.line}" if self.line else self.file

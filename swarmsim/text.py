@@ -8,7 +8,7 @@ import shlex
 import sys
 import textwrap
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from typing import Any, NamedTuple
 
@@ -118,6 +118,60 @@ def key_without_value(key: Any) -> str:
     """Return an unknown key for an error message. In a misplaced `NAME=VALUE`, the value may be a password."""
     name, equals, _ = str(key).partition("=")
     return f"{name}=…" if equals else name
+
+
+#: The endings of names whose values are credentials. The join tokens of a scenario are named by a role.
+_CREDENTIAL = r"pass(?:word|wd)?|pwd|(?<!join_)token(?!: worker|: manager)|secret|(?:api|access|secret|private).?key"
+#: A name in capitals, as variables have, or that of a credential.
+_SECRET_NAME = rf"(?<![\w.])[A-Z][A-Z0-9_]+|(?i:{_CREDENTIAL})"
+#: The forms of a secret, each with two groups: the text that announces it, and the secret.
+_SECRET_FORMS = (
+    rf"((?:{_SECRET_NAME})(?:=(?!=)|: ))(?![\"']?\$\{{?\w+\}}?(?:[\"',\]}}]|$))(.+)",  # unless it only names a variable
+    r"(?<=://)([^\s:/]*:)(\S{1,500})@",  # the password of a URL
+    r"()(-----BEGIN .*|\b(?=\w*\d)(?=\w*[a-z])(?=\w*[A-Z])\w{20}.*)",  # a key in PEM format, or a random token
+)
+
+
+def secrets_in(value: Any, key: Any = "") -> Iterator[tuple[str, str]]:
+    """Yield what may be a secret in the data of a file, each after the text that announces it, such as `NAME=`."""
+    if isinstance(value, Mapping):
+        for name, item in value.items():
+            yield from (*secrets_in(name), *secrets_in(item, name))
+    elif isinstance(value, list | tuple):
+        for item in value:
+            yield from secrets_in(item)
+    elif value is not None:
+        matches = (re.search(form, f"{key}: {value}", re.DOTALL) for form in _SECRET_FORMS)
+        yield from ((match[1], match[2]) for match in matches if match)
+
+
+def without_secrets(message: str, data: Any, path: Sequence[Any] = ()) -> str:
+    """Replace the secrets at `path` in a file's `data` with `…`, in a message about that part of the file.
+
+    A parser may have split or shortened a value, so unless the message quotes a secret with its label, its words are
+    replaced. The whole file and a service's `environment` are exempt, because they also have the names of services.
+    """
+    key = ""
+    for step in path:
+        with suppress(LookupError, TypeError):  # a missing key is a mistake of its parent
+            data, key = (data, key) if isinstance(data, str) else (data[step], step)
+    rejected = {**data, "environment": None} if isinstance(data, Mapping) else data
+    may_be_split = {*secrets_in(path), *secrets_in(rejected, key)} if path else set()
+    for label, secret in dict.fromkeys([*secrets_in(data, key), *secrets_in(path)]):
+        before, count = re.escape(label).replace(r":\ ", "'?: ['\"]?"), 0  # a mapping is quoted as Python prints it
+        if secret.lower() in message.lower():
+            message, count = re.subn(rf"(?i)({before}){re.escape(secret)}(?!\w)", r"\1…", message)
+        is_hidden = count or (label and f"{label}…" in message)  # a stack's problems are also those of its scenario
+        if not is_hidden and (label, secret) in may_be_split:
+            message = _without_words(message, label, secret)
+    return message
+
+
+def _without_words(message: str, label: str, secret: str) -> str:
+    """Replace each word that starts a word of the secret. A short word must follow the label or a quotation mark."""
+    words = " ".join(["", *re.findall(r"\w+", re.sub(r"\$\{\w+", "", secret))]).lower()
+    candidates = rf"(?<={re.escape(label or '=')})\w+|(?<=[`'])\w+|(?!\d{{4}}\b)\w{{4,}}"  # not a port in a hint
+    return re.sub(candidates, lambda word: "…" if f" {word[0].lower()}" in words else word[0], message)
 
 
 def quoted_number_error(value: Any) -> str:

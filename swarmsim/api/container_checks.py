@@ -9,6 +9,7 @@ import ipaddress
 import posixpath
 from collections.abc import Iterator
 
+from swarmsim.text import secrets_in, without_secrets
 from .specs import Mount, ResourceRequirements, TaskSpec
 
 MIN_MEMORY = 6 << 20
@@ -41,7 +42,8 @@ def signal_number(text: str) -> int:
 
 def creation_error(spec: TaskSpec, cpus: int) -> str:
     """Return the error with which a host with `cpus` CPUs refuses to create the container, or "" if there is none."""
-    return next(_problems(spec, cpus), "")
+    error, container = next(_problems(spec, cpus), ""), spec.container
+    return error and without_secrets(error, [container.dir, container.stop_signal, container.options])
 
 
 def _problems(spec: TaskSpec, cpus: int) -> Iterator[str]:
@@ -57,7 +59,8 @@ def _problems(spec: TaskSpec, cpus: int) -> Iterator[str]:
         yield from (f'invalid mount config for type "{mount.type}": {text}' for text in _mount_problems(mount))
     for address, *names in filter(None, map(str.split, options.get("extra_hosts", ()))):  # lines of /etc/hosts
         if names and address != "host-gateway" and not _is_address(address):
-            yield f'invalid IP address in add-host: "{address}"'
+            is_secret = any(secrets_in([f"{names[0]}={address}", f"{names[0]}:{address}"]))  # as the file had it
+            yield f'invalid IP address in add-host: "{"…" if is_secret else address}"'
     for key, field in (("cap_add", "CapAdd"), ("cap_drop", "CapDrop")):
         for name in map(str.upper, options.get(key, ())):
             if name != "ALL" and name.removeprefix("CAP_") not in CAPABILITIES:

@@ -39,12 +39,12 @@ def load_rubric(lab: str, file: str | None = None) -> Rubric:
     for name, weight in weights.items():
         if name not in rubric:
             text = f"{describe_value(name)} is not a row of the rubric; the rows are {', '.join(rubric)}"
-            problems.append(Problem(file, line_of((name,)), text))
+            problems.append(Problem(file, line_of((name,)), text, (name,)))
         elif type(weight) not in (int, float) or not 0 <= weight < math.inf:
             text = f"`{name}` must be a number of points from 0, not {describe_value(weight)}"
-            problems.append(Problem(file, line_of((name,)), text))
+            problems.append(Problem(file, line_of((name,)), text, (name,)))
     if problems:
-        raise ScenarioError(problems)
+        raise ScenarioError([problem.without_secrets(weights) for problem in problems])
     return rubric | weights
 
 

@@ -158,7 +158,7 @@ class Scenario:
                 Scenario.__new__(Scenario)._read(other, "", preloaded_stack, collector)
 
             problems.collected = with_offers(self.data, text, problems, self.known, read_other)
-        problems.raise_if_any()
+        problems.raise_if_any(data)
 
     def _read(self, data: Any, text: str, preloaded_stack: Any, problems: ProblemCollector) -> None:
         """Read all sections. An invalid `cluster` or `stack` is None, so that the others can still be checked."""

@@ -17,6 +17,7 @@ from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.loader import Stack
 from swarmsim.scenario.compose.reader import STANDARD_INPUT, KeyPath
 from swarmsim.scenario.compose.scalars import resolve_in_stack
+from swarmsim.text import without_secrets
 from .finding import Setting
 
 HIDDEN = "…"
@@ -139,7 +140,7 @@ def format_value(path: KeyPath, value: Any) -> str:
         return "[" + ", ".join(_in_flow(format_value((*path, index), item)) for index, item in enumerate(value)) + "]"
     if not _is_harmless(path):
         return HIDDEN
-    return _format_scalar(value)
+    return _format_scalar(without_secrets(value, value) if isinstance(value, str) else value)  # it may be misplaced
 
 
 def _format_scalar(value: Any) -> str:

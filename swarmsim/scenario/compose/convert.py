@@ -58,7 +58,7 @@ from swarmsim.api.specs import (
 from swarmsim.api.values import format_duration
 from swarmsim.files import FileTooLarge
 from swarmsim.scenario.catalogue import read_like
-from swarmsim.text import closest_match
+from swarmsim.text import closest_match, without_secrets
 from . import env_file, units
 from .decode import Body, ComposeConfig
 from .findings import SURVIVE_KEY_PARSERS
@@ -99,7 +99,7 @@ class Naming:
 
 
 def external_warning(kind: str, name: str) -> str:
-    text = f"{kind} {name} is external and is assumed to exist"
+    text = f"{kind} {without_secrets(name, name)} is external and is assumed to exist"
     return f"{text}, an attachable overlay network" if kind == "network" else text
 
 

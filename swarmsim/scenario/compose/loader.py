@@ -148,7 +148,7 @@ class Stack:
 
     def problem_at(self, path: KeyPath, text: str) -> Problem:
         source = self._loaded.source_of(path)
-        return Problem(source.file, source.line(path), text, path)
+        return Problem(source.file, source.line(path), text, path).without_secrets(source.data)
 
     def without(self, services: Iterable[str]) -> Stack:
         """Return a copy without the services that have these full names."""

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from swarmsim.errors import Problem, ScenarioError
-from swarmsim.text import printable
+from swarmsim.text import printable, without_secrets
 from .reader import KeyPath, line_in, read_yaml
 from .scanner import MAX_DEPTH
 from .schema import NEWEST_MINOR
@@ -87,6 +87,7 @@ class Source:
 
     def report(self, path: KeyPath, text: str, offer: str = "") -> None:
         """Record a problem at `path`, as a single line. Duplicates are ignored."""
+        text = without_secrets(text, self.data, path)
         # Replace the hint if an unset variable is the likely cause, unless the message already names that variable.
         if path in self.unset_hints and "required variable" not in text:
             text = f"{text.rpartition('; ')[0] or text}; {self.unset_hints[path]}"

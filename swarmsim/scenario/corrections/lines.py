@@ -8,6 +8,7 @@ from contextlib import suppress
 from typing import Any
 
 from swarmsim.errors import LineFix, ScenarioError
+from swarmsim.text import secrets_in
 from ..compose.reader import KeyPath, parse_yaml
 from ..compose.scalars import SpelledFloat
 from ..files.writer import as_flow
@@ -28,14 +29,14 @@ def part_lines(part: KeyPath, values: list[Any]) -> list[str]:
     return [f"{start} {_flow(value)}" for value in values]
 
 
-def _flow(value: Any, is_secret: bool = False) -> str:
+def _flow(value: Any, is_secret: bool = False, key: Any = "") -> str:
     """Format a value as people write it, and leave out what may be secret."""
     if isinstance(value, dict):
-        pairs = (f"{as_flow(key)}: {_flow(item, is_secret or key in _SECRET_KEYS)}" for key, item in value.items())
+        pairs = (f"{as_flow(k)}: {_flow(item, is_secret or k in _SECRET_KEYS, k)}" for k, item in value.items())
         return "{" + ", ".join(pairs) + "}"
     if isinstance(value, list | tuple):
         return "[" + ", ".join(_flow(item, is_secret) for item in value) + "]"
-    if is_secret and not _VARIABLE.fullmatch(str(value)):
+    if (is_secret or any(secrets_in(value, key))) and not _VARIABLE.fullmatch(str(value)):
         return HIDDEN
     if isinstance(value, SpelledFloat):
         return value.written
@@ -68,6 +69,8 @@ def line_fixes(text: str, file: str, data: Any, changes: Changes) -> tuple[LineF
             fixes.add(_fix(lines, starts[part[:1]], part_lines(part[:1], [expected[part[0]]])))
         else:
             fixes.add(_fix(lines, starts[part], part_lines(part, values)))
+    if any(secrets_in([fix.text for fix in fixes])):  # in a comment or in a neighbour on the same line
+        return ()
     for fix in sorted(fixes, reverse=True):
         lines[fix.line - 1 : fix.end_line] = [fix.text]
     with suppress(ScenarioError):

@@ -10,7 +10,7 @@ from swarmsim.api.behaviour import dependency_cycles
 from swarmsim.api.health import health_check
 from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.errors import ScenarioError
-from swarmsim.text import closest_match, describe_value, format_names
+from swarmsim.text import closest_match, describe_value, format_names, without_secrets
 from ..compose import load_inline, load_stack
 from ..compose.reader import STANDARD_INPUT, KeyPath
 from ..language.problems import ProblemCollector, unknown_key
@@ -154,7 +154,9 @@ def _unknown_service_hint(name: str, stack: Any, known: Sequence[str]) -> str:
 def needs_warnings(stacks: Sequence[Any], options: bool) -> list[str]:
     """Warn where `depends_on` and `needs` behave unexpectedly. With `options`, suggest a flag instead of a key."""
     warnings = []
-    ignored = dict.fromkeys(f"{a} on {b}" for stack in stacks for a, b in stack.ignored_depends_on())
+    ignored = dict.fromkeys(
+        f"{a} on {without_secrets(b, b)}" for stack in stacks for a, b in stack.ignored_depends_on()
+    )
     if ignored:
         examples = ", ".join(list(ignored)[:3]) + (f" and {len(ignored) - 3} more" if len(ignored) > 3 else "")
         hint = "add --depends-on-as-needs" if options else "write depends_on: needs at the top of the scenario"

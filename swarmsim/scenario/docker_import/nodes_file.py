@@ -37,7 +37,7 @@ def read_nodes(file: str) -> dict[str, Any]:
         raise ScenarioError([Problem(file, 0, f"contains no nodes; {_FORMAT_HINT}")])
     problems = ProblemCollector(file, line_in(lines) if not inspected else lambda path: 0)
     problems.validate(ClusterConfig, cluster, prefix, "`cluster`")
-    problems.raise_if_any()
+    problems.raise_if_any(data)
     return cluster
 
 

@@ -114,10 +114,10 @@ class ProblemCollector:
                     self.collected = [each for each in self.collected if (each.path or ())[: len(path)] != path]
                     self.add((*path, key), f"`{key}`: YAML splits `{whole},{rest}` at the comma; write {whole}.{rest}")
 
-    def raise_if_any(self) -> None:
-        """Raise `ScenarioError` if any problem was recorded."""
-        if self.collected:
-            raise ScenarioError([_with_hint(problem) for problem in sorted(self.collected)[:MAX_PROBLEMS]])
+    def raise_if_any(self, data: Any = None) -> None:
+        """Raise `ScenarioError` if any problem was recorded. It does not repeat the secrets in the file's `data`."""
+        if shown := sorted(self.collected)[:MAX_PROBLEMS]:
+            raise ScenarioError([_with_hint(problem).without_secrets(data) for problem in shown])
 
 
 def _example_mapping(kind: type[BaseModel]) -> str:

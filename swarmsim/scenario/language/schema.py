@@ -366,7 +366,7 @@ def _parse_verbs(value: Any) -> tuple[str, ...]:
     if not isinstance(verbs, list | tuple) or not verbs:
         raise ValueError(f"{describe_value(value)} is not a list of faults and steps; write [crash, partition]")
     for verb in verbs:
-        if verb not in VERBS:
+        if str(verb) not in VERBS:
             hint = suggest(str(verb), VERBS, "`swarmsim list faults` and `list steps` show them all")
             raise ValueError(f"unknown verb {describe_value(verb)}; {hint}")
     return tuple(verbs)

@@ -13,6 +13,7 @@ import re
 from collections.abc import Iterable
 
 from swarmsim.api.specs import Mount
+from swarmsim.text import without_secrets
 
 _ABSOLUTE = re.compile(r"/|[A-Za-z]:[\\/]")  # starts with `/`, or with a drive such as `C:\`
 #: A mount option that marks a relative bind source that came through the Engine API. Such a mount is rejected.
@@ -30,7 +31,7 @@ def first_error(mounts: Iterable[Mount]) -> str:
 
 def _mount_error(mount: Mount) -> str:
     if mount.type != "npipe" and not _ABSOLUTE.match(mount.target):
-        return f"invalid mount target, must be an absolute path: {mount.target}"
+        return f"invalid mount target, must be an absolute path: {without_secrets(mount.target, mount.target)}"
     if UNRESOLVED_SOURCE in mount.options:
         return f"invalid bind mount source, must be an absolute path: {mount.source}"
     if mount.type == "volume" and _ABSOLUTE.match(mount.source):

@@ -247,11 +247,11 @@ def load_lesson(file: str) -> Lesson:
         errors.add((), f"this scenario has no `{KEY}`; `swarmsim docs lessons` explains how to write one")
         errors.raise_if_any()
     keys = errors.validate(LessonKeys, scenario.data[KEY], (KEY,), f"`{KEY}`")
-    errors.raise_if_any()
+    errors.raise_if_any(scenario.data)
     reader = _LessonReader(scenario, errors)
     steps = reader.steps(keys.steps)
     lesson = Lesson(Path(file).stem, file, keys, steps, keys.challenge and reader.challenge(keys.challenge))
-    errors.raise_if_any()
+    errors.raise_if_any(scenario.data)
     return lesson
 
 
