@@ -24,6 +24,7 @@ from weakref import WeakKeyDictionary
 from swarmsim.errors import SwarmsimError, display_path
 from swarmsim.files import tracking_inputs
 from swarmsim.scenario.compose.reader import STANDARD_INPUT, standard_input
+from swarmsim.scenario.files.shipped import example_files
 
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
@@ -47,6 +48,11 @@ class Fingerprint(NamedTuple):
         """Return the files, modules and packages whose hashes differ, formatted for an error message."""
         parts = zip(("{}", "the module `{}`", "the package `{}`"), self, other, strict=True)
         return [template.format(name) for template, a, b in parts for name in {**a, **b} if a.get(name) != b.get(name)]
+
+    def shipped_files(self) -> set[str]:
+        """Return the names of the files that are examples which come with swarmsim."""
+        namesakes = (path for path in example_files() if path.name in self.files)
+        return {path.name for path in namesakes if _hash(path.read_bytes()) == self.files[path.name]}
 
 
 @cache

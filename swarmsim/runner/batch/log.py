@@ -2,7 +2,8 @@
 
 The file has one JSON object per line: a header that describes what was run and with which code, then one record per
 run. Lines are only appended. A log for a different scenario, input files or components is rejected. A log from another
-version of swarmsim is accepted and keeps its lines, but its runs are repeated below a new header.
+version of swarmsim is accepted and keeps its lines, but its runs are repeated below a new header. That version may have
+had other defaults (`defaults.py`).
 
 A log is often kept or shared, so it has no value of a variable that may be secret, and no fast hash of a file, which
 may contain only a password.
@@ -23,12 +24,13 @@ from swarmsim.api.json_input import parse_json
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import limited_lines
 from swarmsim.scenario.files.hidden_values import with_placeholders
+from .defaults import differs_only_in
 from .fingerprint import NO_SOURCE, Fingerprint, source_version
 from .record import RunRecord
 
 Json = dict[str, Any]
 
-_ADVICE = "name another file, or delete this one"
+_ADVICE = "name another file"
 #: The name under which a header lists the hash of all hidden values, among the files.
 _HIDDEN_VALUES = "the value of a variable"
 #: The beginning of a slow hash.
@@ -38,9 +40,9 @@ _SLOW = "scrypt:"
 class RunLog[R: RunRecord]:
     """The log file of one command.
 
-    `subject` describes what is run, as JSON data, and `written_subject` is the same without secrets. `key` identifies
-    the run that a record belongs to. `encode` and `decode` convert between a record and a JSON object, which must not
-    have the key `log`.
+    `subject` describes what is run, as JSON data, and `written_subject` is the same without secrets. `defaults` has the
+    parts of it that swarmsim has supplied. `key` identifies the run that a record belongs to. `encode` and `decode`
+    convert between a record and a JSON object, which must not have the key `log`.
     """
 
     def __init__(
@@ -51,6 +53,7 @@ class RunLog[R: RunRecord]:
         inputs: Fingerprint,
         *,
         written_subject: Any,
+        defaults: Any,
         key: Callable[[R], Hashable],
         encode: Callable[[R], Json],
         decode: Callable[[Json], R],
@@ -58,7 +61,7 @@ class RunLog[R: RunRecord]:
         self.path = path
         self.reused = 0  # how many results were taken from the file instead of being run
         self.outdated: list[Json] = []  # raw records from other versions of swarmsim
-        self._key, self._encode = key, encode
+        self._key, self._encode, self._defaults = key, encode, defaults
         self._records: dict[Hashable, R] = {}
         for name, digest in inputs.modules.items():
             if digest == NO_SOURCE:
@@ -110,27 +113,32 @@ class RunLog[R: RunRecord]:
 
     def _is_current(self, header: Json) -> bool:
         """Return whether this version of swarmsim wrote the header. Raise if it describes different runs."""
-        expected = self._header
-        if "log" not in header:  # the format of the first releases
-            command = "explore"
-            is_same_subject = _without_cluster(header["explored"]) == _without_cluster(self._plain_subject)
-        else:
-            command = header["log"]
-            is_same_subject = json.dumps(header["subject"]) in self._subjects  # as text, because the order matters
-        if command != expected["log"]:
+        is_first_format = "log" not in header
+        command, subject = ("explore", header["explored"]) if is_first_format else (header["log"], header["subject"])
+        if command != self._header["log"]:
             raise SwarmsimError(f"{self.path}: is a log of `swarmsim {command}`; {_ADVICE}")
-        if not is_same_subject:
-            raise SwarmsimError(f"{self.path}: was written for another scenario or other options; {_ADVICE}")
-        if "log" not in header:
+        if is_first_format:
+            self._check_subject(_without_cluster(subject), [_without_cluster(self._plain_subject)], self._defaults)
             return False
+        is_current: bool = header["swarmsim"] == self._header["swarmsim"]
         stored = Fingerprint(**header["inputs"])
         is_slow = any(digest.startswith(_SLOW) for digest in stored.files.values())
-        changed = stored.differences(
-            self._slow_inputs(json.dumps(header["subject"])) if is_slow else self._plain_inputs
-        )
-        if changed:
+        own = self._slow_inputs(json.dumps(subject)) if is_slow else self._plain_inputs
+        # The examples that come with swarmsim may have changed with it.
+        excused = set() if is_current else own.files.keys() & stored.files.keys() & self._plain_inputs.shipped_files()
+        if json.dumps(subject) not in self._subjects:  # as text, because the order matters
+            # If an example's scenario file is unchanged, only options can have caused the difference.
+            is_unchanged = any(name.endswith(".yaml") and stored.files[name] == own.files[name] for name in excused)
+            forms = [] if is_current else [json.loads(text) for text in self._subjects]
+            self._check_subject(subject, forms, {} if is_unchanged else self._defaults)
+            excused.add(_HIDDEN_VALUES)  # that hash covers the defaults too
+        if changed := [name for name in stored.differences(own) if name not in excused]:
             raise SwarmsimError(f"{self.path}: was written before a change to {', '.join(changed)}; {_ADVICE}")
-        return bool(header["swarmsim"] == expected["swarmsim"])
+        return is_current
+
+    def _check_subject(self, stored: Any, forms: Iterable[Any], defaults: Any) -> None:
+        if not any(differs_only_in(defaults, stored, form) for form in forms):
+            raise SwarmsimError(f"{self.path}: was written for another scenario or other options; {_ADVICE}")
 
     def _read_lines(self) -> Iterator[tuple[int, Json]]:
         """Yield each line's number and JSON object. Truncate a last record that was only partly written."""
@@ -157,7 +165,7 @@ class RunLog[R: RunRecord]:
 
     def _damage_error(self, number: int) -> SwarmsimError:
         if number == 1:
-            return SwarmsimError(f"{self.path}: is not a swarmsim log; name another file")
+            return SwarmsimError(f"{self.path}: is not a swarmsim log; {_ADVICE}")
         return SwarmsimError(f"{self.path}:{number}: this line of the log is damaged; {_ADVICE}")
 
     def _append(self, text: str) -> None:

@@ -37,6 +37,7 @@ from swarmsim.analysis.report.page import full_lines
 from swarmsim.bugs import describe_bug
 from swarmsim.components.loader import attribute_errors_to
 from swarmsim.errors import ComponentMisuse, ScenarioError, SwarmsimError
+from swarmsim.runner.batch.defaults import defaults_of
 from swarmsim.runner.batch.fingerprint import ScenarioLoader, fingerprint
 from swarmsim.runner.batch.log import RunLog
 from swarmsim.runner.batch.parallel_map import ParallelMap
@@ -382,10 +383,16 @@ def open_log(path: str, base: Scenario | None) -> RunLog[GeneratedRun]:
         None if base is None else base.data,
         fingerprint(_loaders(base)),
         written_subject=None if base is None else without_variables(base.data, base.file),
+        defaults={} if base is None else _defaults(base),
         key=lambda record: record.seed,
         encode=_to_log_line,
         decode=partial(_from_log, base_file(base)),
     )
+
+
+def _defaults(base: Scenario) -> YamlDict:
+    has_file = base.file != base_file(None)
+    return defaults_of(base) if has_file else {"services": base.data["services"]}
 
 
 def _to_log_line(record: GeneratedRun) -> dict[str, Any]:

@@ -27,6 +27,7 @@ from swarmsim.analysis.checks.warnings import Unused
 from swarmsim.analysis.history.metrics import METRICS, UPTIME
 from swarmsim.components.loader import is_current
 from swarmsim.errors import ScenarioError, SwarmsimError
+from swarmsim.runner.batch.defaults import defaults_of
 from swarmsim.runner.batch.fingerprint import fingerprint
 from swarmsim.runner.batch.log import RunLog
 from swarmsim.scenario.loader import Scenario
@@ -205,6 +206,7 @@ class SweepPlan:
             subject,
             fingerprint(self._loaders, user_code(self.measures)),
             written_subject={**subject, "variants": [without_variables(each.data, each.file) for each in variants]},
+            defaults={"variants": list(map(defaults_of, variants))},
             key=lambda record: (record.variant, record.seed),
             encode=lambda record: {key: getattr(record, key) for key in _LOGGED_FIELDS},
             decode=self._from_log,

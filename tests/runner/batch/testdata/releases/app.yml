@@ -1,0 +1,4 @@
+services:
+  web:
+    image: nginx
+    deploy: {replicas: 2, placement: {constraints: [node.labels.disk == ssd]}}
