@@ -47,7 +47,7 @@ MIN_INCREASE = 1.0
 MAX_SEED_SETS, USUAL_RUNS = 20, 100
 NEVER = "never"
 BUILT_IN = "built in: "
-_ADVICE_DELETE = "delete it, and create it again with --update-baseline"
+_ADVICE_REPAIR = "correct it, or write a new file with --update-baseline and another name for --baseline"
 _ADVICE_OTHER_FILE = "give --baseline the name of a baseline or of a new file, such as baseline.json"
 
 Times = dict[str, float]  # seconds, by service
@@ -306,8 +306,8 @@ def read_baseline(path: str) -> Baseline | None:
     try:
         keys = parse_json(text)
     except json.JSONDecodeError as error:
-        # Suggest deleting only a damaged baseline. Any other file was probably named by mistake.
-        advice = _ADVICE_DELETE if '"seconds short"' in text else _ADVICE_OTHER_FILE
+        # Suggest repairing only a damaged baseline. Any other file was probably named by mistake.
+        advice = _ADVICE_REPAIR if '"seconds short"' in text else _ADVICE_OTHER_FILE
         raise SwarmsimError(f"{path}:{error.lineno}: invalid JSON: {error.msg}; {advice}") from None
     except RecursionError, ValueError:  # nested too deeply, or a number with thousands of digits
         keys = None
@@ -331,7 +331,7 @@ def read_baseline(path: str) -> Baseline | None:
     releases = {file: str(earlier.get(file, keys.get(VERSION_KEY, ""))) for file in by_file}
     uptimes = dict(_items(keys.get("lowest uptime", {}), f"{path}: `lowest uptime`"))
     if not all(isinstance(percent, int | float) and 0 <= percent <= 100 for percent in uptimes.values()):
-        raise SwarmsimError(f"{path}: `lowest uptime` has a value that is not a percentage; {_ADVICE_DELETE}")
+        raise SwarmsimError(f"{path}: `lowest uptime` has a value that is not a percentage; {_ADVICE_REPAIR}")
     return Baseline(
         path,
         seeds=str(keys.get("seeds") or ""),

@@ -160,7 +160,7 @@ def test_a_new_baseline_holds_downtime_and_an_older_one_is_compared_as_it_was_me
 
 
 @pytest.mark.parametrize(
-    ("data", "may_be_deleted"),
+    ("data", "is_damaged"),
     [
         (b"cluster: {managers: 1}\n", False),
         (b'[{"ID": "node"}]', False),
@@ -168,15 +168,17 @@ def test_a_new_baseline_holds_downtime_and_an_older_one_is_compared_as_it_was_me
         (b'{"seconds short": {"a.ya', True),
     ],
 )
-def test_deletion_is_suggested_only_for_a_damaged_baseline(
-    data: bytes, may_be_deleted: bool, file: Path, capsys: pytest.CaptureFixture[str]
+def test_repair_is_suggested_only_for_a_damaged_baseline_and_deletion_never(
+    data: bytes, is_damaged: bool, file: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     Path("kept").mkdir()
     Path("kept/times.json").write_bytes(data)
 
     assert compared() == 2
 
-    assert ("delete it" in capsys.readouterr().err) == may_be_deleted
+    error = capsys.readouterr().err
+    assert ("correct it" in error) == is_damaged
+    assert "delete" not in error
 
 
 EARLY_CRASH = """
