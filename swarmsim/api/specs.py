@@ -131,6 +131,11 @@ class ResourceRequirements(Spec):
     limits: Resources = NO_RESOURCES
     reservations: Resources = NO_RESOURCES
 
+    @property
+    def assumed_memory(self) -> int:
+        """The bytes that a container uses unless `x-sim` says so. Docker never compares a reservation with a limit."""
+        return min(self.reservations.memory_bytes, self.limits.memory_bytes or self.reservations.memory_bytes)
+
 
 @dataclass(frozen=True, slots=True)
 class Platform(Spec):

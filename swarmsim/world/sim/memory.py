@@ -94,5 +94,4 @@ def _limit(container: Container) -> int:
 
 def _usage(container: Container) -> int:
     spec = container.spec.spec
-    reserved = (spec.resources or _UNSET).reservations.memory_bytes
-    return spec.container.behaviour.memory or min(reserved, _limit(container) or reserved)
+    return spec.container.behaviour.memory or (spec.resources or _UNSET).assumed_memory

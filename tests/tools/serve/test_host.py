@@ -221,6 +221,14 @@ def test_a_stream_of_statistics_has_a_previous_sample_from_its_second_item(swarm
     assert send(swarm, f"GET /containers/{container.id}/stats?one-shot=true").status == 400
 
 
+def test_statistics_never_show_a_reservation_above_the_limit(swarm: ServedSwarm, client: Any) -> None:
+    resources = {"Limits": {"MemoryBytes": 64 << 20}, "Reservations": {"MemoryBytes": 256 << 20}}
+
+    memory = deploy(swarm, client, resources=resources).stats(stream=False)["memory_stats"]
+
+    assert memory["usage"] == memory["limit"] == 64 << 20
+
+
 def test_a_stopped_container_has_no_sample(swarm: ServedSwarm, client: Any) -> None:
     container = deploy(swarm, client)
     container.kill()

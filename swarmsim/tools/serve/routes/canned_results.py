@@ -281,7 +281,7 @@ def _statistics(call: DaemonRequest, container: Container, has_previous: bool = 
     needed = _cpus_needed(call, container, settings) if container.running else 0
     nano_cpus = min(round(needed * 1e9), cpu_limit or cpus * 10**9)
     memory_usage = settings.get("memory", container.spec.spec.container.behaviour.memory)
-    memory_usage = memory_usage or (resources.reservations.memory_bytes if resources else 0)
+    memory_usage = memory_usage or (resources.assumed_memory if resources else 0)
 
     def cpu_stats(seconds: int) -> Json:
         if not container.running:
