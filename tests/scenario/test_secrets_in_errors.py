@@ -264,3 +264,10 @@ def test_a_file_of_credentials_is_not_quoted(command: Command, tmp_path: Path, l
         ran = command(line)
 
         assert SECRET not in ran.out + ran.err and "BEGIN" not in ran.out + ran.err
+
+
+def test_a_mapping_under_a_misplaced_key_of_a_crash_point_is_refused() -> None:
+    entry = {"at": "1s", "update": "web", "away_until": {"a": 1}}
+
+    with pytest.raises(ScenarioError):
+        Scenario(services={"web": {"image": "web:1"}}, timeline=[entry])

@@ -107,7 +107,7 @@ def check_crash_point(timeline: list[TimelineEntry], command: CommandConfig | No
     of_program = command.crash_point if command else None
     labels = {"", *(entry.label for entry in timeline)}
     for place, point in [(("command", "crash_point"), of_program), *((entry.path, entry.action) for entry in timeline)]:
-        away_until = getattr(point, "away_until", "")
+        away_until = str(getattr(point, "away_until", ""))  # `update` takes any key, with any value
         if away_until not in labels:
             problems.add((*place, "away_until"), f"the timeline has no entry `{away_until}`")
         if (away_until or getattr(point, "after_write", "")) and not getattr(point, "crash_point", True):
