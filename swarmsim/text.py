@@ -163,15 +163,15 @@ def without_secrets(message: str, data: Any, path: Sequence[Any] = ()) -> str:
             message, count = re.subn(rf"(?i)({before}){re.escape(secret)}(?!\w)", r"\1…", message)
         is_hidden = count or (label and f"{label}…" in message)  # a stack's problems are also those of its scenario
         if not is_hidden and (label, secret) in may_be_split:
-            message = _without_words(message, label, secret)
+            message = _without_pieces(message, label, secret)
     return message
 
 
-def _without_words(message: str, label: str, secret: str) -> str:
+def _without_pieces(message: str, label: str, secret: str) -> str:
     """Replace each word that starts a word of the secret. A short word must follow the label or a quotation mark."""
-    words = " ".join(["", *re.findall(r"\w+", re.sub(r"\$\{\w+", "", secret))]).lower()
+    pieces = " ".join(["", *re.findall(r"\w+", re.sub(r"\$\{\w+", "", secret))]).lower()
     candidates = rf"(?<={re.escape(label or '=')})\w+|(?<=[`'])\w+|(?!\d{{4}}\b)\w{{4,}}"  # not a port in a hint
-    return re.sub(candidates, lambda word: "…" if f" {word[0].lower()}" in words else word[0], message)
+    return re.sub(candidates, lambda word: "…" if f" {word[0].lower()}" in pieces else word[0], message)
 
 
 def quoted_number_error(value: Any) -> str:

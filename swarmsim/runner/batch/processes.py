@@ -135,7 +135,7 @@ class _ProcessPool(ProcessPoolExecutor):
                 pool.shutdown()
                 pool._open()
         with without_repeaters():
-            super()._launch_processes()
+            super()._launch_processes()  # type: ignore[misc]  # the stubs omit this private method
         _forked_pools[self] = threading.current_thread()
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
