@@ -270,4 +270,4 @@ def test_a_mapping_under_a_misplaced_key_of_a_crash_point_is_refused() -> None:
     entry = {"at": "1s", "update": "web", "away_until": {"a": 1}}
 
     with pytest.raises(ScenarioError):
-        Scenario(services={"web": {"image": "web:1"}}, timeline=[entry])
+        swarmsim.Scenario(services={"web": {"image": "web:1"}}, timeline=[entry])
