@@ -24,15 +24,15 @@ TIMINGS := --durations=50 --junitxml=build/junit.xml
 FIRST_CASE = $(or $(SWARMSIM_FIRST_CASE),$(shell echo $$(($$(date +%s) / 86400 * 1000))))
 
 ifdef ALL
-SELECTION := -m 'not nightly' $(TESTS) $(TIMINGS)
-LEFT_OUT := nightly tests (make nightly)
+SELECTION := -m 'not heavy and not nightly' $(TESTS) $(TIMINGS)
+LEFT_OUT := heavy and nightly tests (make nightly)
 else
-SELECTION := -m 'not slow and not nightly' $(addprefix tests/,$(QUICK_FOLDERS))
-LEFT_OUT := slow tests and folders outside QUICK_FOLDERS (make test ALL=1), and nightly tests (make nightly)
+SELECTION := -m 'not slow and not heavy and not nightly' $(addprefix tests/,$(QUICK_FOLDERS))
+LEFT_OUT := slow tests and folders outside QUICK_FOLDERS (make test ALL=1), and heavy and nightly ones (make nightly)
 endif
 
-.PHONY: help demo test lint test-fast nightly frontend lowest windows bench bench-largest real docs notebooks \
-	docs/images/page.png clean check-python new-venv
+.PHONY: help demo test lint test-fast heavy nightly search same frontend lowest windows bench bench-largest real docs \
+	notebooks docs/images/page.png clean check-python new-venv
 .DELETE_ON_ERROR:
 
 help:
@@ -41,9 +41,11 @@ help:
 	@echo 'make test ALL=1 the same with all the tests of CI (needs Node, chromium and the docker CLI)'
 	@echo 'make lint       only lint, types and import contracts'
 	@echo 'make test-fast  only the quick tests'
-	@echo 'make nightly    all tests, with a different tenth of each long list every day; TESTS=FOLDER runs only those'
-	@echo 'make nightly SWARMSIM_FIRST_CASE=N  the same with the cases of the run that printed this number'
+	@echo 'make heavy TESTS=FOLDER  the tests of a folder that are too slow for CI'
+	@echo 'make nightly    all tests, with a fixed tenth of each long list; TESTS=FOLDER runs only those'
 	@echo 'make nightly SWARMSIM_FULL_LISTS=1  the same with the whole lists, for a release'
+	@echo 'make search     try the seeds of today, and list those that fail; SWARMSIM_FIRST_CASE=N chooses others'
+	@echo 'make same BASE=commit  compare the outputs of the working tree with those of a commit'
 	@echo 'make frontend   lint and type-check the JavaScript (needs Node)'
 	@echo 'make lowest     run a scenario with the lowest versions that pyproject.toml allows'
 	@echo 'make windows    install the wheel under Wine, and run the portable tests (needs wine and micromamba)'
@@ -76,10 +78,21 @@ lint: $(VENV)/.installed-test
 test-fast: $(VENV)/.installed-test $(if $(ALL),node_modules/.package-lock.json)
 	$(BIN)/python -m pytest $(SELECTION) --dist worksteal $(PYTEST_ARGS)
 
-# make prints this command, and with it the number that repeats the night.
+heavy: $(VENV)/.installed-test node_modules/.package-lock.json
+	$(BIN)/python -m pytest -m 'heavy and not nightly' $(TESTS) --dist worksteal $(PYTEST_ARGS)
+
 nightly: $(VENV)/.installed-test node_modules/.package-lock.json
-	SWARMSIM_NIGHTLY=1 SWARMSIM_FIRST_CASE=$(FIRST_CASE) \
+	SWARMSIM_NIGHTLY=1 SWARMSIM_FIRST_CASE=0 \
 		$(BIN)/python -m pytest $(TESTS) $(TIMINGS) --dist worksteal $(PYTEST_ARGS)
+
+# make prints this command, and with it the number that repeats the search.
+search: $(VENV)/.installed-test node_modules/.package-lock.json
+	SWARMSIM_NIGHTLY=1 SWARMSIM_FIRST_CASE=$(FIRST_CASE) \
+		$(BIN)/python -m pytest -m search $(TESTS) $(TIMINGS) --dist worksteal $(PYTEST_ARGS)
+
+same: $(VENV)/.installed-test
+	@test -n "$(BASE)" || { echo 'usage: make same BASE=commit'; exit 2; }
+	$(BIN)/python -m tests.same "$(BASE)"
 
 frontend: node_modules/.package-lock.json
 	node_modules/.bin/biome ci --error-on-warnings

@@ -1,6 +1,6 @@
 """Shared test setup: a way to run a command, golden files, and Hypothesis examples that are the same in every run.
 
-Only the searches that `nightly.size` enlarges try new examples each night.
+Only in `make search` do the tests that `nightly.size` enlarges try new examples.
 
 `pytest --rewrite` writes the current output into the golden files. Review the diff carefully afterwards.
 """
@@ -22,7 +22,7 @@ from hypothesis import HealthCheck, is_hypothesis_test, seed, settings
 
 from swarmsim.cli import app
 from swarmsim.cli.commands import progress
-from tests.support import nightly, skips
+from tests.support import exceptions, heavy, nightly, skips
 from tests.support.command import Command, Ran
 from tests.support.repeatable import hide_literals
 
@@ -37,10 +37,22 @@ gc.set_threshold(100_000, 10, 10)
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--rewrite", action="store_true", help="write golden files instead of comparing with them")
+    parser.addoption("--record-times", action="store_true", help="measure the tests, to find those that are heavy")
 
 
-@pytest.hookimpl(tryfirst=True)  # before the plugin of Hypothesis reads the modules
+def pytest_configure(config: pytest.Config) -> None:
+    nightly.is_deselected = "not nightly" in config.option.markexpr.split(" and ")
+    config.pluginmanager.register(exceptions.ExceptionCounter())
+    if config.getoption("--record-times"):
+        config.pluginmanager.register(heavy.TimeRecorder())
+
+
+@pytest.hookimpl(tryfirst=True)  # before `-m` selects tests, and before the plugin of Hypothesis reads the modules
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    heavy.mark(items)
+    if nightly.first_case():
+        for item in filter(draws_new_examples, items):
+            item.add_marker("search")
     if any(uses_hypothesis(item.path) for item in items):
         hide_literals()
 
@@ -54,7 +66,8 @@ def pytest_collection_finish() -> None:
 def pytest_runtest_call(item: pytest.Item) -> None:
     if uses_hypothesis(item.path):
         hide_literals()
-        seed_nightly_search(item)
+        if (first_case := nightly.first_case()) and draws_new_examples(item):
+            seed(first_case)(item.function)  # this overrides `derandomize`
 
 
 @pytest.hookimpl(wrapper=True)
@@ -67,13 +80,20 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     return report
 
 
-def seed_nightly_search(item: pytest.Item) -> None:
-    """Give this night's seed to a Hypothesis test in a file that uses `nightly.size`. It overrides `derandomize`."""
-    first_case, test = nightly.size(None, nightly.first_case()), getattr(item, "function", None)
-    if not first_case or not is_hypothesis_test(test):
-        return
-    if re.search(r"nightly(\.| import )size\b", item.path.read_text(encoding="utf-8")):
-        seed(first_case)(test)
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    """List the failures of a search, each as the command that repeats it."""
+    failures = [*terminalreporter.getreports("failed"), *terminalreporter.getreports("error")]
+    if failures and nightly.first_case():
+        terminalreporter.section("found by the search")
+        for test in sorted({report.nodeid for report in failures}):
+            terminalreporter.line(nightly.repeat_command(test))
+
+
+def draws_new_examples(item: pytest.Item) -> bool:
+    """Return whether this is a Hypothesis test in a file that uses `nightly.size`."""
+    if not is_hypothesis_test(getattr(item, "function", None)):
+        return False
+    return bool(re.search(r"nightly(\.| import )size\b", item.path.read_text(encoding="utf-8")))
 
 
 @cache

@@ -179,7 +179,7 @@ def test_every_sole_culprit_is_named(number: int) -> None:
             assert [culprit] in alternatives, f"`{verdict}` passes without {culprit}: {case}"
 
 
-@pytest.mark.parametrize("count", nightly.first(1, [SAMPLE_SIZE, len(CASES)]))
+@pytest.mark.parametrize("count", [SAMPLE_SIZE, nightly.drawn(len(CASES))])
 def test_98_percent_of_the_stated_removals_hold_with_further_seeds(count: int) -> None:
     numbers = nightly.evenly_spaced(count, CASES) if count == SAMPLE_SIZE else nightly.moved(CASES)
     removals = [

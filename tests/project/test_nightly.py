@@ -1,4 +1,4 @@
-"""Each night runs another tenth of the long lists, CI's sample never changes, and the jobs leave no folder out."""
+"""The cases of CI and of the nightly gate never change, each search has others, and the jobs leave no folder out."""
 
 from __future__ import annotations
 
@@ -33,6 +33,7 @@ def test_search(number):
 def no_night(monkeypatch: pytest.MonkeyPatch) -> None:
     for name in nightly.VARIABLES:
         monkeypatch.delenv(name, raising=False)
+    monkeypatch.setattr(nightly, "is_deselected", False)
 
 
 def in_ci(parameters: list[Any]) -> list[object]:
@@ -97,17 +98,34 @@ def test_one_variable_keeps_all_lists_whole(monkeypatch: pytest.MonkeyPatch) -> 
     assert at_night(nightly.first(3, NAMES)) == NAMES[3:]
 
 
-def first_case_of_make(**variables: str) -> int:
+def first_case_of_make(target: str, **variables: str) -> int:
     environment = {"PATH": os.environ["PATH"], **variables}
-    printed = subprocess.check_output(["make", "--dry-run", "nightly"], cwd=ROOT, env=environment, text=True)
+    printed = subprocess.check_output(["make", "--dry-run", target], cwd=ROOT, env=environment, text=True)
     return int(printed.partition("SWARMSIM_FIRST_CASE=")[2].split()[0])
 
 
-def test_make_derives_the_first_case_from_the_date_unless_it_is_set() -> None:
-    before, derived, after = time.time(), first_case_of_make(), time.time()
+def test_the_search_derives_the_first_case_from_the_date_unless_it_is_set() -> None:
+    before, derived, after = time.time(), first_case_of_make("search"), time.time()
 
     assert derived in {now // 86_400 * nightly.SEEDS_PER_NIGHT for now in (before, after)}
-    assert first_case_of_make(SWARMSIM_FIRST_CASE="0") == 0
+    assert first_case_of_make("search", SWARMSIM_FIRST_CASE="7") == 7
+
+
+def test_the_gate_always_has_the_same_cases() -> None:
+    assert first_case_of_make("nightly") == first_case_of_make("nightly", SWARMSIM_FIRST_CASE="7") == 0
+
+
+def test_the_search_runs_only_the_cases_that_the_first_case_chooses(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("SWARMSIM_FIRST_CASE", "5000")
+
+    assert nightly.first(3, range(300))[-1].marks == [pytest.mark.nightly, pytest.mark.search]
+    assert nightly.first(3, range(9))[-1].marks == [pytest.mark.nightly]
+
+
+def test_deselected_cases_are_not_created(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(nightly, "is_deselected", True)
+
+    assert nightly.first(3, range(300)) == [0, 1, 2]
 
 
 @pytest.mark.slow
@@ -116,10 +134,10 @@ def test_a_search_has_new_examples_each_night_and_its_failure_shows_how_to_repea
 
     def example(first_case: int) -> str:
         night = {"SWARMSIM_NIGHTLY": "1", "SWARMSIM_FIRST_CASE": str(first_case), "PYTHONPATH": str(ROOT)}
-        line = [sys.executable, "-m", "pytest", "-p", "tests.conftest", "test_it.py"]
+        line = [sys.executable, "-m", "pytest", "-p", "tests.conftest", "-m", "search", "test_it.py"]
         run = subprocess.run(line, cwd=tmp_path, env=os.environ | night, capture_output=True, text=True, check=False)
         repeat = f"SWARMSIM_NIGHTLY=1 SWARMSIM_FIRST_CASE={first_case} .venv/bin/pytest test_it.py::test_search"
-        assert repeat in run.stdout, run.stdout + run.stderr
+        assert repeat in run.stdout.partition("found by the search")[2], run.stdout + run.stderr
         return run.stdout.partition("AssertionError: drew ")[2].split()[0]
 
     assert example(1000) != example(2000)

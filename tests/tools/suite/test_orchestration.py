@@ -130,7 +130,7 @@ def write(name: str, **keys: Any) -> None:
     Path(name).write_text(json.dumps(WEB | keys), encoding="utf-8")
 
 
-@pytest.mark.parametrize("seeds", nightly.first(1, [range(1, 2), nightly.moved(range(2, 5))]), ids=["one", "more"])
+@pytest.mark.parametrize("seeds", [range(1, 2), nightly.drawn(nightly.moved(range(2, 5)))], ids=["one", "more"])
 @pytest.mark.parametrize("file", FILES, ids=shipped.name_in_suite)
 def test_every_file_passes_without_a_warning(file: Path, seeds: range) -> None:
     scenario = swarmsim.load(file)
