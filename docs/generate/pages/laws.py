@@ -4,6 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+EXCEPTIONS = """\
+The laws are about final verdicts. Each exception has a name, under which the tests count it. It may apply to at most
+5% of a law's cases. Several laws share one:
+
+- `untested`: an expectation that would pass is UNKNOWN, because nothing in that run
+  [tested it](../checks.md#a-test-must-test-something). This never excuses a FAIL."""
+
 LAWS = """\
 ## 1. A looser expectation passes if a tighter one does
 
@@ -73,4 +80,5 @@ def page() -> Iterator[str]:
         "Read [How a run is judged](../checks.md) first. "
         "The examples use a service `web` with three replicas, each on its own node."
     )
+    yield EXCEPTIONS
     yield LAWS
