@@ -42,7 +42,7 @@ help:
 	@echo 'make lint       only lint, types and import contracts'
 	@echo 'make test-fast  only the quick tests'
 	@echo 'make heavy TESTS=FOLDER  the tests of a folder that are too slow for CI'
-	@echo 'make nightly    all tests, with a fixed tenth of each long list; TESTS=FOLDER runs only those'
+	@echo 'make nightly    what CI leaves out, with a fixed tenth of each long list; TESTS=FOLDER runs only those'
 	@echo 'make nightly SWARMSIM_FULL_LISTS=1  the same with the whole lists, for a release'
 	@echo 'make search     try the seeds of today, and list those that fail; SWARMSIM_FIRST_CASE=N chooses others'
 	@echo 'make same BASE=commit  compare the outputs of the working tree with those of a commit'
@@ -83,7 +83,7 @@ heavy: $(VENV)/.installed-test node_modules/.package-lock.json
 
 nightly: $(VENV)/.installed-test node_modules/.package-lock.json
 	SWARMSIM_NIGHTLY=1 SWARMSIM_FIRST_CASE=0 \
-		$(BIN)/python -m pytest $(TESTS) $(TIMINGS) --dist worksteal $(PYTEST_ARGS)
+		$(BIN)/python -m pytest -m 'heavy or nightly or enlarged' $(TESTS) $(TIMINGS) --dist worksteal $(PYTEST_ARGS)
 
 # make prints this command, and with it the number that repeats the search.
 search: $(VENV)/.installed-test node_modules/.package-lock.json

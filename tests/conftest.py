@@ -50,8 +50,10 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.hookimpl(tryfirst=True)  # before `-m` selects tests, and before the plugin of Hypothesis reads the modules
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     heavy.mark(items)
-    if nightly.first_case():
-        for item in filter(draws_new_examples, items):
+    for item in items:
+        if uses_nightly_size(item.path):
+            item.add_marker("enlarged")
+        if draws_new_examples(item):
             item.add_marker("search")
     if any(uses_hypothesis(item.path) for item in items):
         hide_literals()
@@ -90,10 +92,12 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
 
 
 def draws_new_examples(item: pytest.Item) -> bool:
-    """Return whether this is a Hypothesis test in a file that uses `nightly.size`."""
-    if not is_hypothesis_test(getattr(item, "function", None)):
-        return False
-    return bool(re.search(r"nightly(\.| import )size\b", item.path.read_text(encoding="utf-8")))
+    return uses_nightly_size(item.path) and is_hypothesis_test(getattr(item, "function", None))
+
+
+@cache
+def uses_nightly_size(file: Path) -> bool:
+    return bool(re.search(r"nightly(\.| import )size\b", file.read_text(encoding="utf-8")))
 
 
 @cache

@@ -81,6 +81,23 @@ jobs:
           path: build/junit.xml
           if-no-files-found: ignore
 
+  # A failure here is a finding to look into. It does not block a release, as one of `nightly` does.
+  search:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    container:
+      image: python:3.15-bookworm
+      options: --init --shm-size 1g
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: "26"
+      - run: .ci/run search
+
   portable:
     runs-on: ${{ matrix.system }}
     timeout-minutes: 30

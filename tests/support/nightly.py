@@ -79,8 +79,10 @@ def repeat_command(test: str) -> str:
 
 
 def _marked_except(in_ci: Container[int], cases: Collection[object], keep_whole: bool = False) -> list[object]:
+    # These come first, so that their IDs, by which they may be `heavy`, do not depend on the other cases.
+    in_sample = [case for position, case in enumerate(cases) if position in in_ci]
     if is_deselected and len(cases) > MAX_SHORT:  # a short list may have a list of IDs beside it
-        return [case for position, case in enumerate(cases) if position in in_ci]
+        return in_sample
     others = {position: case for position, case in enumerate(cases) if position not in in_ci}
     offset, marks = first_case(), [pytest.mark.nightly]
     if offset is not None and len(others) > MAX_SHORT:
@@ -94,8 +96,4 @@ def _marked_except(in_ci: Container[int], cases: Collection[object], keep_whole:
             tenth = positions[offset // SEEDS_PER_NIGHT % NIGHTS :: NIGHTS]
         if not keep_whole and os.environ.get("SWARMSIM_FULL_LISTS") != "1":
             others = {position: others[position] for position in tenth}
-    return [
-        case if position in in_ci else pytest.param(others[position], marks=marks)
-        for position, case in enumerate(cases)
-        if position in in_ci or position in others
-    ]
+    return [*in_sample, *(pytest.param(case, marks=marks) for case in others.values())]
