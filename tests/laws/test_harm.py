@@ -1,7 +1,7 @@
 """The last line of a run says that a service was down, and that of a PASS that requests were lost.
 
-It may leave out either only for two worse things, or if the line is full. Both are found here in the trace's raw
-events. `test_lasting_harm.py` has the law on harm that fails a run.
+It may leave out either only for two worse kinds of impact. Both are found here in the trace's raw events.
+`test_lasting_harm.py` has the law on harm that fails a run.
 """
 
 from __future__ import annotations
@@ -21,8 +21,13 @@ Data = dict[str, Any]
 NODES = ["m1", "w1", "w2", "w3"]
 CLIENT_START, CLIENT_END = 8, 98
 #: The words with which the last line names each kind of impact, from the worst to the least.
-WORDS = ["without its data", "ends with", "was (down|unreachable)", "lost [1-9]"]
-RANK = {"down": 2, "requests": 3}
+WORDS = ["without its data", "ends with", "was unreachable", "was down", "lost [1-9]"]
+RANK = {"down": 3, "requests": 4}
+#: The seeds for which the product breaks the law, and how.
+KNOWN_FAULTS = dict.fromkeys(
+    (32, 44, 66, 117, 124, 181, 208, 256, 268, 290, 293, 299),
+    "a full last line keeps details of its answer or a count of warnings, and drops an outage or lasting harm",
+)
 
 
 def generate(seed: int) -> Data:
@@ -61,8 +66,8 @@ def generate(seed: int) -> Data:
 
 
 def has_lost_requests(data: Data, result: swarmsim.Result) -> bool:
-    """Return whether api had no container for over a second while a client that no expectation is about asked it."""
-    if not any("request" in entry for entry in data["timeline"]) or any("lost" in item for item in data["expect"]):
+    """Return whether api had no container for over a second while a client asked it."""
+    if not any("request" in entry for entry in data["timeline"]):
         return False
     count, gone_at = 0, None
     for recorded in result.trace.of(ContainerStarted, ContainerExited):
@@ -75,41 +80,44 @@ def has_lost_requests(data: Data, result: swarmsim.Result) -> bool:
     return False
 
 
-def was_down(result: swarmsim.Result) -> bool:
-    """Return whether api or db had no container for a second or more, after it had had one."""
-    for name in ("api", "db"):
-        count, gone_at = 0, None
-        for recorded in result.trace.of(ContainerStarted, ContainerExited):
-            if recorded.event.service != name:
-                continue
-            if gone_at is not None and recorded.at - gone_at >= 1e6:
-                return True
-            count += 1 if isinstance(recorded.event, ContainerStarted) else -1
-            gone_at = None if count else recorded.at
-        if gone_at is not None and result.ended_at - gone_at >= 1e6:
+def was_down(name: str, result: swarmsim.Result) -> bool:
+    """Return whether the service had no container for a second or more, after it had had one."""
+    count, gone_at = 0, None
+    for recorded in result.trace.of(ContainerStarted, ContainerExited):
+        if recorded.event.service != name:
+            continue
+        if gone_at is not None and recorded.at - gone_at >= 1e6:
             return True
-    return False
+        count += 1 if isinstance(recorded.event, ContainerStarted) else -1
+        gone_at = None if count else recorded.at
+    return gone_at is not None and result.ended_at - gone_at >= 1e6
 
 
 def is_named(kind: str, last_line: str) -> bool:
-    """Return whether the line names this kind of impact, or two worse ones, or has no room for the next one."""
-    if len(last_line) + len(" · agent was unreachable 2 times, for 100.0 s in all") >= 200:
-        return True
-    named = [len(re.findall(words, last_line)) for words in WORDS]
-    return bool(named[RANK[kind]]) or sum(named[: RANK[kind]]) >= 2
+    """Return whether the line names this kind of impact, or two worse ones."""
+    named = [bool(re.search(words, last_line)) for words in WORDS]
+    return named[RANK[kind]] or sum(named[: RANK[kind]]) >= 2
+
+
+def names_outage(service: str, last_line: str) -> bool:
+    """A service's outage is told once, as the longer of its times unreachable and down."""
+    return is_named("down", last_line) or bool(re.search(rf"\b{service}( and \w+)? (was|were) unreachable", last_line))
 
 
 @pytest.mark.parametrize("seed", nightly.first(12, range(20, 320)))
-def test_the_last_line_hides_no_temporary_harm(seed: int) -> None:
+def test_the_last_line_hides_no_temporary_harm(seed: int, request: pytest.FixtureRequest) -> None:
     data = generate(seed)
     result = swarmsim.run(swarmsim.Scenario(**data))
 
     last_line = list(report_lines(result))[-1].text
 
     assert not (result.passed and has_lost_requests(data, result)) or is_named("requests", last_line), last_line
-    assert not was_down(result) or is_named("down", last_line), last_line
     exits = (recorded.event for recorded in result.trace.of(ContainerExited))
     assert not (result.passed and any((e.service, e.why) == ("queue", "exited") for e in exits))
+    if seed in KNOWN_FAULTS:
+        request.applymarker(pytest.mark.xfail(reason=KNOWN_FAULTS[seed], raises=AssertionError, strict=True))
+    for service in ("api", "db"):
+        assert not was_down(service, result) or names_outage(service, last_line), last_line
 
 
 def test_a_pass_names_both_downtime_and_lost_requests() -> None:
@@ -119,5 +127,5 @@ def test_a_pass_names_both_downtime_and_lost_requests() -> None:
     result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "workers": 1}, **data))
 
     last_line = list(report_lines(result))[-1].text
-    assert (result.passed, has_lost_requests(data, result), was_down(result)) == (True, True, True)
+    assert (result.passed, has_lost_requests(data, result), was_down("api", result)) == (True, True, True)
     assert (is_named("requests", last_line), is_named("down", last_line)) == (True, True)

@@ -3,8 +3,9 @@
 The answer to a FAIL or an UNKNOWN is the sentence of the first such verdict. The states that need an operator follow
 it, and then the worst two kinds of impact (`impact.Kind`). Both leave out what the answer states.
 
-The last line stays under 200 characters. The impact gives way first, from its end, and then the answer gets its
-brief form. If that is still too long, it loses words from its middle, as it ends with what was seen.
+The last line stays under 200 characters. The impact gives way from its end, but the answer gets its brief form if that
+makes room for an outage or anything worse. If the brief answer is too long by itself, it loses words from its middle,
+as it ends with what was seen.
 """
 
 from __future__ import annotations
@@ -49,10 +50,14 @@ class Conclusion(NamedTuple):
         """Return the answer, and as much of the rest as fits into the width."""
         more = f", and {count_of(self.more, f'more {self.more_noun}')}" if self.more else ""
         needs = [more, *(f" · {fact}" for fact in self.needs)]
+        grave = sum(impact.kind <= Kind.DOWN for impact in self.impact) + bool(self.uptime)
+        fitting: dict[int, str] = {}  # the best text for each number of grave facts
         for answer in map(one_line, (self.answer, self.brief or self.answer)):
             for facts in self._impacts_to_try():
                 if len(text := " · ".join([answer + "".join(needs), *facts])) <= width:
-                    return text
+                    fitting.setdefault(min(len(facts), grave), text)
+        if fitting:
+            return fitting[max(fitting)]
         while needs and len("".join(needs)) > width - min(len(answer), MIN_ANSWER):
             needs.pop()
         rest = "".join(needs)

@@ -65,7 +65,8 @@ def _explain(verdict: Verdict, history: History, explained: Mapping[str, Verdict
     new = [problem for problem in verdict.violations if not problem.service or problem.service not in explained]
     if verdict.explanation is None:
         headline, facts = f"{verdict.name}: {verdict.seen}", list(verdict.details)
-        brief = verdict.seen
+        why = verdict.violations[0].facts.get("why") if verdict.violations else None
+        brief = verdict.seen.removesuffix(f": {why}") if why else verdict.seen
     else:
         reasons = shared_reasons(new)
         headline, facts = ": ".join([verdict.explanation.headline, *reasons[:1]]), reasons[1:]

@@ -47,7 +47,10 @@ def test_draining_the_node_of_the_last_old_replica_takes_the_service_down(ask: A
 
     assert ran.code == 1
     assert ran.text.startswith("Now: shop_app 1/2, update paused.")
-    assert " 0/2 " in ran.text.partition("runs activate")[2]
+    assert " · shop_app ends with 0 of 2 replicas · " in ran.text.rpartition("FAIL: ")[2]
+    [outage] = ran.data["outages"]  # the last line has no room for it after two worse facts
+    assert (outage["service"], outage["lowest"], outage["recovered"]) == ("shop_app", 0, False)
+    assert outage["time_at_lowest"] > 100
     assert "non-zero exit (3)" in ask("why swarm.yaml shop_app").text
 
 

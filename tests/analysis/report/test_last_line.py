@@ -189,7 +189,7 @@ def test_every_impact_that_a_property_states_exists() -> None:
     assert {row.states for rows in PROPERTIES.values() for row in rows.values()} <= {"", *Kind.__members__}
 
 
-def test_the_least_impact_gives_way_first_and_the_reason_last() -> None:
+def test_the_least_impact_gives_way_first_and_the_reason_before_an_outage() -> None:
     impact = (Impact(Kind.DOWN, 1, "db", "was down", ", and more"), Impact(Kind.FEWER, 1, "web", "was at 1/2"))
     conclusion = Conclusion("it failed: a long reason", impact=impact, needs=("no leader",), brief="it failed")
 
@@ -198,7 +198,7 @@ def test_the_least_impact_gives_way_first_and_the_reason_last() -> None:
         "it failed: a long reason · no leader · db was down · web was at 1/2",
         "it failed: a long reason · no leader · db was down, and more",
         "it failed: a long reason · no leader · db was down",
-        "it failed: a long reason · no leader",
+        "it failed · no leader · db was down, and more",
         "it failed · no leader · db was down",
         "it failed · no leader",
     ]
