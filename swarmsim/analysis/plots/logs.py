@@ -34,8 +34,8 @@ PANEL_WIDTH, MAX_PANEL_HEIGHT = style.WIDTH - 0.3, 5.0
 BOX_WIDTH, MAX_BOX_WIDTH, BOX_HEIGHT, INDEX_HEIGHT, GAP = 0.72, 3.0, 0.84, 0.5, 0.5
 #: Font sizes, in points for a row of one inch.
 TERM_SIZE, NAME_SIZE, INDEX_SIZE, NOTE_SIZE = 34.0, 30.0, 23.0, 20.0
-#: The terms that occur get these colors in turn.
-TERM_COLORS = ("#A8DDB5", "#FFE680", "#9CC9F0", "#F7B0A0", "#C9B3E6", "#D9C39C", "#8FE3E0", "#FBD0E8", "#C3D160")
+#: The terms that occur get these colors in turn. Similar hues differ in lightness, for color-blind readers.
+TERM_COLORS = ("#ACDEB7", "#FEE781", "#9BCCF6", "#E9A897", "#BDA6D3", "#EDC395", "#8BF2F9", "#EAC3DB", "#C0CF5F")
 MIN_VALUE_LENGTH = 8  # in characters, of a value that is cut short
 #: The signs for a fold, and for each kind of entry where its name does not fit.
 FOLD, KINDS = "•••", {"empty": "∅", "members": "±"}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 from functools import cache
+from itertools import combinations
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -28,7 +29,7 @@ from swarmsim.world.sim.clock import call_later
 from tests.support import nightly
 from .drawn import cut_off, overlaps, panels, texts
 from .extremes import a_log_for_each_of_forty_servers, hundreds_of_terms_and_thousands_of_entries
-from .test_style import contrast, linear
+from .test_style import DEFICIENCIES, contrast, distance, linear
 
 SCENARIOS = Path(__file__).parents[3] / "scenarios"
 RAFT_SCENARIOS = sorted(
@@ -253,6 +254,15 @@ def test_a_commit_that_contradicts_an_earlier_one_is_marked(at: str, count: int)
 
 def test_text_on_boxes_has_enough_contrast() -> None:
     assert all(contrast(linear(style.INK), linear(color)) >= 4.5 for color in TERM_COLORS)
+
+
+@pytest.mark.parametrize("deficiency", DEFICIENCIES)
+def test_term_colors_are_distinguishable_with_color_blindness(deficiency: str) -> None:
+    def seen(color: str) -> tuple[float, ...]:
+        return tuple(sum(w * c for w, c in zip(row, linear(color), strict=True)) for row in DEFICIENCIES[deficiency])
+
+    for a, b in combinations((*TERM_COLORS, "white"), 2):  # a box without one known term is white
+        assert distance(seen(a), seen(b)) > 0.09, f"{a} and {b}"
 
 
 def test_figure_7_fits_on_a_slide_without_a_fold() -> None:
