@@ -55,8 +55,8 @@ def test_a_double_click_proposes_once_and_the_value_is_shown_whole(page: Page) -
     advance(page, 0.2)
 
     assert page.evaluate("page.journal.done.length") == 1
-    are_whole = page.get_by_role("table").get_by_text("grade=1.10").evaluate_all(IS_WHOLE)
-    assert len(are_whole) >= 10 and all(are_whole)  # the table of events may have it too
+    logs = page.get_by_role("table", name="The Raft log of each server")  # the table of events may have the value too
+    assert logs.get_by_text("grade=1.10").evaluate_all(IS_WHOLE) == [True] * 10
 
 
 def test_a_saved_test_passes_whoever_wins_the_elections(page: Page, monkeypatch: pytest.MonkeyPatch) -> None:
