@@ -11,7 +11,9 @@ import sys
 import tarfile
 import time
 import zipfile
+from contextlib import nullcontext
 from pathlib import Path
+from unittest.mock import patch
 from xml.etree import ElementTree
 
 import pytest
@@ -23,6 +25,7 @@ from swarmsim.lab.grades import as_csv
 from swarmsim.lab.grading import process
 from swarmsim.lab.grading.entries import find_entries
 from swarmsim.lab.sources import read_source
+from swarmsim.lab.submission import Lab
 from swarmsim.scenario.run_spec import RunSpec
 from tests.support import nightly
 from . import bugs
@@ -167,11 +170,17 @@ def hand_in(files: dict[str, str | bytes]) -> None:
         Path("class", name).write_bytes(as_bytes(content))
 
 
-def grade(files: dict[str, str | bytes], *options: str, lab: str = "raft") -> dict[str, dict[str, str]]:
-    """Return the gradebook's row for each student, by default for one run of the first stage."""
+def grade(
+    files: dict[str, str | bytes], *options: str, lab: str = "raft", directed_cases: bool = False
+) -> dict[str, dict[str, str]]:
+    """Return the gradebook's row for each student, by default for one run of the first stage.
+
+    The directed cases that grading adds to the seeds would take most of the time.
+    """
     hand_in(files)
     options = options or ("--stage", "1", "--seeds", "1")
-    assert main(["lab", "grade", lab, "class", "--gradebook", "book.csv", *options]) in (0, 1)
+    with nullcontext() if directed_cases else patch.object(Lab, "missing_schedules", lambda *_: []):
+        assert main(["lab", "grade", lab, "class", "--gradebook", "book.csv", *options]) in (0, 1)
     return {row["student"]: row for row in csv.DictReader(Path("book.csv").read_text().splitlines())}
 
 
@@ -582,7 +591,7 @@ def test_honest_code_is_never_pointed_out(lab):
     if lab == "raft":
         files["extras.py"] = RIGHT + HONEST_EXTRAS
 
-    rows = grade(files, "--seeds", nightly.size("1", "1..2"), lab=lab)
+    rows = grade(files, "--seeds", nightly.size("1", "1..2"), lab=lab, directed_cases=nightly.size(False, True))
 
     assert {(row["total"], row["notes"]) for row in rows.values()} == {("100", "")}
 

@@ -4,6 +4,7 @@ import os
 import re
 import subprocess
 import sys
+from contextlib import contextmanager
 from itertools import pairwise
 from pathlib import Path
 
@@ -23,6 +24,15 @@ from swarmsim.tools.play import downloads
 from tests.analysis.web.driver import chromium, tab
 from . import bugs
 from .page_steps import NEW_TERM, choose_file, press, start_check, stop_endless_loops, upload
+
+#: Runs swarmsim with workers that share their imports. Otherwise, each load of the page would import the lab again.
+WITH_PRELOADED_WORKERS = """
+import multiprocessing, runpy
+context = multiprocessing.get_context("forkserver")
+context.set_forkserver_preload(["swarmsim.lab.page.processes", "swarmsim.lab.raft_run", "swarmsim.lab.reconciler_run"])
+multiprocessing.get_context = lambda method=None: context
+runpy.run_module("swarmsim", run_name="__main__")
+"""
 
 
 def test_a_preview_comes_with_the_first_failure_and_does_not_change_the_result(tmp_path):
@@ -76,18 +86,19 @@ def address(shared_server, home):
 
 @pytest.fixture(scope="module")
 def shared_server(home):
+    with learn(home, "-c", WITH_PRELOADED_WORKERS) as address:
+        yield address
+
+
+@contextmanager
+def learn(home, *python_options):
     env = os.environ | dict.fromkeys(("PATH", "XDG_DATA_HOME", "XDG_CACHE_HOME"), str(home))
-    command = [
-        sys.executable,
-        "-m",
-        "swarmsim",
-        "learn",
-        FOLDER / "scenarios/lessons/01-elections.yaml",
-        "--no-browser",
-    ]
+    command = [sys.executable, *python_options, "learn", FOLDER / "scenarios/lessons/01-elections.yaml", "--no-browser"]
     with subprocess.Popen(command, env=env, stdout=subprocess.PIPE, text=True) as server:
-        yield re.search(r"http\S+", server.stdout.readline())[0]
-        server.terminate()
+        try:
+            yield re.search(r"http\S+", server.stdout.readline())[0]
+        finally:
+            server.terminate()
 
 
 @pytest.fixture(scope="module")
@@ -97,8 +108,8 @@ def started():
 
 
 @pytest.mark.slow
-def test_code_that_exits_or_loops_does_not_affect_the_server(address, started):
-    with tab(started, address) as page:
+def test_code_that_exits_or_loops_does_not_affect_the_server(started, tmp_path):
+    with learn(tmp_path, "-m", "swarmsim") as address, tab(started, address) as page:
         expect(page.get_by_role("link", name="Labs")).to_have_count(1)
         page.get_by_role("link", name="Labs").click()
         expect(page.locator("#editor-note")).to_contain_text("npm is not installed")

@@ -12,7 +12,7 @@ import pytest
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(not shutil.which("docker"), reason="needs the docker CLI")]
 
 SWARM = {
-    "cluster": {"managers": 1, "workers": 1},
+    "cluster": {"managers": 1, "workers": 0},
     "services": {"web": {"image": "web:1"}, "side": {"image": "side:1", "deploy": {"replicas": 0}}},
     "duration": "40s",
 }
@@ -21,9 +21,11 @@ count() { docker service inspect --format '{{.Spec.Mode.Replicated.Replicas}}' "
 is_marked() { docker service inspect --format '{{.Spec.Labels}}' web | grep -q mark; }
 mark() { docker service update -d --label-add "mark=$1" web; }
 start() { docker service scale -d side=1 && sleep 5; }
+# Each poll starts processes, so after $2 rounds the pause of $1 seconds doubles in every round.
+pause() { rounds=$((rounds + 1)); sleep $(($1 << (rounds > $2 ? rounds - $2 : 0))); }
 """
 PEAK = [{"at": "10s", "scale": "web", "replicas": 2}, {"at": "26s", "scale": "web", "replicas": 1}]
-AT_THE_PEAK = 'while sleep 20; do [ "$(count web)" = 2 ] && start; done'
+AT_THE_PEAK = 'while pause 20 2; do [ "$(count web)" = 2 ] && start; done'
 
 
 def try_program(cli: Any, program: str, options: str = "", **keys: Any) -> dict[str, Any]:
@@ -68,7 +70,7 @@ def test_a_script_that_outlasts_its_stale_lock_is_not_cut_short(cli: Any, if_loc
 
 
 def test_the_reruns_of_a_script_that_fails_leave_no_write_untried(cli: Any) -> None:
-    script = "docker service update -d --image web:2 web; sleep 100; docker service rollback -d web; exit 1"
+    script = "docker service update -d --image web:2 web; sleep 20; docker service rollback -d web; exit 1"
 
     report = try_program(cli, script, "--max-points 2 --missing web:2")
 
@@ -122,7 +124,7 @@ def test_a_controller_that_only_reads_events_misses_one_while_it_restarts(cli: A
 
 
 def test_a_suspended_controller_keeps_its_stale_memory(cli: Any) -> None:
-    program = 'while sleep 15; do if count side; then [ "$done" ] || { start && done=1; }; else done=; fi; done'
+    program = 'while pause 15 3; do if count side; then [ "$done" ] || { start && done=1; }; else done=; fi; done'
     keys = {"timeline": [{"at": "30s", "remove": "side"}, {"at": "45s", "create": "side"}], "duration": "65s"}
 
     report = try_program(
