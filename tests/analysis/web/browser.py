@@ -1,13 +1,11 @@
-"""Opens pages in a headless Chromium and returns the resulting DOM."""
+"""Finds Chromium, has its flags, and runs code with the page's modules."""
 
 from __future__ import annotations
 
+import json
 import os
-import re
 import shutil
 import subprocess
-from html import unescape
-from pathlib import Path
 
 import pytest
 
@@ -27,62 +25,34 @@ _UNRELIABLE_FEATURES = (
 )
 SHARED_FLAGS = ("--disable-gpu", f"--disable-features={_COSTLY_FEATURES},{_ONLINE_FEATURES},{_UNRELIABLE_FEATURES}")
 
-FLAGS = (
-    *SHARED_FLAGS,
-    "--headless",
-    "--disable-quic",
-    "--no-first-run",
-    "--disable-background-networking",
-    "--disable-component-update",
-    "--disable-sync",
-    "--virtual-time-budget=1000",  # timers fire without waiting for the real clock
-)
+
+def installed(program: str) -> str:
+    """Return the path of a program. If it is missing, skip the test, or fail it in CI."""
+    path = shutil.which(program)
+    if path is None and os.environ.get("CI") == "true":
+        pytest.fail(f"CI has no {program}: see .ci/run")
+    return path or pytest.skip(f"needs {program}")
 
 
 def browser() -> str:
-    """Return the path of Chromium. If it is missing, skip the test, or fail it in CI."""
-    path = shutil.which("chromium")
-    if path is None and os.environ.get("CI") == "true":
-        pytest.fail("CI has no chromium: .ci/run installs it")
-    return path or pytest.skip("needs a browser: install chromium")
+    return installed("chromium")
 
 
-def opened(page: Path | str, folder: Path, hash_: str = "") -> str:
-    """Return the DOM of a file or URL after its scripts have run. The browser's profile goes in `folder`."""
-    root = ["--no-sandbox"] if os.geteuid() == 0 else []
-    profile = f"--user-data-dir={folder / 'profile'}"
-    address = page if isinstance(page, str) else page.as_uri()
-    command = [browser(), *FLAGS, *root, profile, "--dump-dom", address + hash_]
-    run = subprocess.run(command, capture_output=True, text=True, check=True, timeout=TIMEOUT)
-    return run.stdout
+def script(code: str, modules: tuple[str, ...] = (), data: object = None) -> str:
+    """Return an expression that runs `code` with these modules and `data` in scope.
+
+    Its value is the texts that the code passes to `say`, joined by "|".
+    """
+    scope = f"const data = JSON.parse({json.dumps(html.embed_json(data))});\nconst say = (text) => said.push(text);"
+    bundle = html.bundle_script(modules, f"{scope}\n{{\n{code}\n}}")
+    return f"((said) => {{ {bundle} return said.join('|'); }})([])"
 
 
-def driven(page: str, code: str, folder: Path) -> str:
-    """Run `code` in the page, and return the texts that it passes to `say`, joined by "|"."""
-    before = re.search(r"<script>(.*?)</script>", page, re.DOTALL)
-    assert before
-    used = f"const said = [];\nconst say = (text) => said.push(text);\n{code}\ndocument.title = said.join('|');"
-    after = f"{before[1]}{{\n{used}\n}}"
-    changed = page.replace(before[1], after).replace(html.csp_hash(before[1]), html.csp_hash(after), 1)
-    file = folder / "driven.html"
-    file.write_text(changed, encoding="utf-8")
-    match = re.search(r"<title>(.*?)</title>", opened(file, folder), re.DOTALL)
-    assert match
-    return unescape(match[1])
-
-
-def evaluated(code: str, modules: tuple[str, ...], folder: Path, data: object = None) -> str:
-    """Run `code` with these modules and `data` in scope, and return the texts that it passes to `say`."""
-    joined = html.bundle_script(modules).removesuffix("}\n")
-    page = folder / "code.html"
-    page.write_text(
-        f'<!DOCTYPE html><meta charset="utf-8"><pre id="said"></pre>'
-        f'<script type="application/json" id="data">{html.embed_json(data)}</script>'
-        f"<script>{joined}\nconst data = JSON.parse(document.getElementById('data').textContent);\n"
-        f"const say = (text) => {{ document.getElementById('said').textContent += text; }};\n"
-        f"try {{ {code} }} catch (error) {{ say(error.stack); }}\n}}</script>",
-        encoding="utf-8",
+def evaluated(code: str, modules: tuple[str, ...], data: object = None) -> str:
+    """Return the value of `script` for modules that need no DOM. Node.js has Chromium's engine, and starts sooner."""
+    program = f"process.stdout.write({script(code, modules, data)});"
+    run = subprocess.run(
+        [installed("node")], input=program, capture_output=True, encoding="utf-8", timeout=TIMEOUT, check=False
     )
-    match = re.search(r'<pre id="said">(.*?)</pre>', opened(page, folder), re.DOTALL)
-    assert match
-    return unescape(match[1])
+    assert run.returncode == 0, run.stderr
+    return run.stdout

@@ -118,7 +118,7 @@ def test_actions_and_branches_are_listed_with_rounded_times(browser: Browser) ->
         )
 
 
-def test_a_sentence_keeps_every_setting_and_rounds_only_durations(tmp_path: Path) -> None:
+def test_a_sentence_keeps_every_setting_and_rounds_only_durations() -> None:
     sentences = {
         "Scale web to 0 through m1": {"scale": "web", "replicas": 0, "via": "m1"},
         "Cut w1, w2 off from m1 for 260 ms (direction in)": {
@@ -130,6 +130,6 @@ def test_a_sentence_keeps_every_setting_and_rounds_only_durations(tmp_path: Path
     }  # fmt: skip
     code = "say(data.map((action) => actionSentence(action, ['partition'])).join('|'));"
 
-    said = evaluated(code, ("model.js", "action_text.js"), tmp_path, list(sentences.values()))
+    said = evaluated(code, ("model.js", "action_text.js"), list(sentences.values()))
 
     assert said.split("|") == list(sentences)

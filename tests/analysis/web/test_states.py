@@ -127,12 +127,12 @@ def sample_times(trace: Trace) -> list[int]:
 
 
 @pytest.fixture(scope="module")
-def compared(tmp_path_factory: pytest.TempPathFactory) -> dict[str, list[tuple[int, Any, Any]]]:
-    """Return (time, Python's state, the browser's state) for each run. One browser serves all runs."""
+def compared() -> dict[str, list[tuple[int, Any, Any]]]:
+    """Return (time, Python's state, the browser's state) for each run."""
     traces = {name: swarmsim.run(str(ROOT / "scenarios" / f"{name}.yaml")).trace for name in RUNS}
     times = {name: sample_times(trace) for name, trace in traces.items()}
     data = [{"run": run_data(History(trace)), "moments": times[name]} for name, trace in traces.items()]
-    answer = evaluated(CODE, ("model.js", "docker.js"), tmp_path_factory.mktemp("browser"), data)
+    answer = evaluated(CODE, ("model.js", "docker.js"), data)
     assert answer.startswith("["), answer
     browser_states = dict(zip(RUNS, json.loads(answer), strict=True))
     comparisons = {}
@@ -154,11 +154,11 @@ def test_browser_state_equals_python_state_at_each_sampled_time(name: str, compa
 
 
 @pytest.mark.slow
-def test_the_page_shows_a_frozen_manager_as_unreachable(tmp_path: Path) -> None:
+def test_the_page_shows_a_frozen_manager_as_unreachable() -> None:
     timeline = [{"at": "1s", "freeze": ["m3", "w1"], "for": "5s"}]
     result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 3, "workers": 1}, timeline=timeline, duration="1m"))
     data = [{"run": run_data(result.history), "moments": [2e6, 4e6, 59e6]}]
 
-    [states] = json.loads(evaluated(CODE, ("model.js", "docker.js"), tmp_path, data))
+    [states] = json.loads(evaluated(CODE, ("model.js", "docker.js"), data))
 
     assert ["Unreachable" in each["docker"][0] for each in states] == [False, True, False]

@@ -19,7 +19,7 @@ from swarmsim.tools.play.server import MAX_REQUEST
 from tests.lab.bugs import source
 from tests.lab.page_steps import start_check, upload
 from .browser import TIMEOUT
-from .driver import LAPTOP, chromium, press
+from .driver import LAPTOP, chromium, minimize, press
 
 pytestmark = pytest.mark.slow
 
@@ -70,6 +70,7 @@ def play(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 def visit(window: BrowserContext, address: str) -> Page:
     page = window.new_page()
+    minimize(page)
     page.goto(address)
     return page
 

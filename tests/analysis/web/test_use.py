@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Iterator
 from itertools import combinations
 from pathlib import Path
 from typing import Any
 
 import pytest
+from playwright.sync_api import Browser, expect
 
 import swarmsim
 from swarmsim.analysis.report.chain import chain as causal_chain
@@ -17,7 +19,9 @@ from swarmsim.analysis.web.data import run_data
 from swarmsim.analysis.web.html import SHARED_MODULES
 from swarmsim.trace.events import BecameLeader, ContainerStarted, FaultStarted
 from swarmsim.trace.reader import read_trace
-from .browser import driven, evaluated, opened
+from .browser import evaluated, script
+from .driver import chromium
+from .test_layout import report
 
 pytestmark = pytest.mark.slow
 
@@ -55,20 +59,42 @@ duration: 60s
 """
 
 
-def drawn(code: str, folder: Path) -> Any:
+@pytest.fixture(scope="module")
+def browser() -> Iterator[Browser]:
+    with chromium() as started:
+        yield started
+
+
+def opened(browser: Browser, html: str, folder: Path, hash_: str) -> str:
+    """Return the DOM of a report after its scripts have run."""
+    with report(browser, html, folder, hash_) as page:
+        return page.content()
+
+
+def driven(browser: Browser, html: str, code: str, folder: Path) -> str:
+    """Run `code` in a report, and return the texts that it passes to `say`, joined by "|"."""
+    with report(browser, html, folder) as page:
+        return page.evaluate(script(TOOLS + code))
+
+
+def on_lanes(browser: Browser, code: str, result: swarmsim.Result, folder: Path) -> Any:
+    """Run `code` on the lanes of a run, and return its JSON output."""
+    with report(browser, "<!DOCTYPE html>", folder) as page:
+        return json.loads(page.evaluate(script(LANES + code, SHARED_MODULES, run_data(result.history))))
+
+
+def drawn(browser: Browser, code: str, folder: Path) -> Any:
     """Run `code` on the lanes of a run in which a node joins late, and return its JSON output."""
     file = folder / "late.yaml"
     file.write_text(LATE, encoding="utf-8")
-    return json.loads(evaluated(LANES + code, SHARED_MODULES, folder, run_data(swarmsim.run(file).history)))
+    return on_lanes(browser, code, swarmsim.run(file), folder)
 
 
-def test_event_link_opens_its_time_with_the_causes_back_to_the_fault(tmp_path: Path) -> None:
+def test_event_link_opens_its_time_with_the_causes_back_to_the_fault(browser: Browser, tmp_path: Path) -> None:
     result = swarmsim.run(WORKER_CRASH)
     last = list(result.trace.of(ContainerStarted))[-1]
-    page = tmp_path / "run.html"
-    page.write_text(result.html(), encoding="utf-8")
 
-    shown = opened(page, tmp_path, f"#e={last.seq}")
+    shown = opened(browser, result.html(), tmp_path, f"#e={last.seq}")
 
     causes = re.search(r'<ol id="why" class="events">(.*?)</ol>', shown, re.DOTALL)
     assert causes
@@ -80,20 +106,20 @@ def test_event_link_opens_its_time_with_the_causes_back_to_the_fault(tmp_path: P
     assert f'<output id="now" aria-live="off">{last.at / 1e6:.3f} s</output>' in shown
 
 
-def test_the_browser_shows_the_same_chain_as_why(tmp_path: Path) -> None:
+def test_the_browser_shows_the_same_chain_as_why() -> None:
     """The chain includes the dispatcher's message, the election timeout and the effect of the partition."""
     result = swarmsim.run(str(ROOT / "scenarios" / "partition-leader.yaml"))
     seqs = [recorded.seq for recorded in result.trace.of(BecameLeader, ContainerStarted, FaultStarted)]
     code = f"const model = new Model(data); say(JSON.stringify({seqs}.map((seq) => model.chain(seq))));"
 
-    chains = json.loads(evaluated(code, ("model.js",), tmp_path, run_data(result.history)))
+    chains = json.loads(evaluated(code, ("model.js",), run_data(result.history)))
 
     shown = [[link["text"] for link in links] for links in chains]
     assert shown == [[link.text.replace(".0 s", " s") for link in causal_chain(result.history, seq)] for seq in seqs]
     assert all(word in str(shown) for word in ("election timeout", "keep the quorum", "the dispatcher sends"))
 
 
-def test_a_click_on_a_task_shows_its_way_through_the_stages(tmp_path: Path) -> None:
+def test_a_click_on_a_task_shows_its_way_through_the_stages(browser: Browser, tmp_path: Path) -> None:
     code = """
 const texts = (selector) => [...document.querySelectorAll(selector)].map((one) => one.textContent);
 press("End");
@@ -104,7 +130,7 @@ say(why()[0]);
 press("3"); say(texts(".step a").length); say(texts(".stage.busy h3"));
 """
 
-    output = driven(swarmsim.run(WORKER_CRASH).html(), TOOLS + code, tmp_path).split("|")
+    output = driven(browser, swarmsim.run(WORKER_CRASH).html(), code, tmp_path).split("|")
 
     assert output == [
         "web.2",
@@ -115,7 +141,7 @@ press("3"); say(texts(".step a").length); say(texts(".stage.busy h3"));
     ]
 
 
-def test_closed_gossip_port_leaves_the_raft_links_intact(tmp_path: Path) -> None:
+def test_closed_gossip_port_leaves_the_raft_links_intact(browser: Browser, tmp_path: Path) -> None:
     code = """
 say(JSON.stringify([250, 400].map((time) => {
   byId("time").value = time * 1e6;
@@ -129,7 +155,7 @@ say(JSON.stringify([250, 400].map((time) => {
 """
     result = swarmsim.run(str(ROOT / "scenarios" / "identity" / "three-detectors.yaml"))
 
-    gossip_closed, raft_closed = json.loads(driven(result.html(), TOOLS + code, tmp_path))
+    gossip_closed, raft_closed = json.loads(driven(browser, result.html(), code, tmp_path))
 
     assert gossip_closed[0] == 0
     assert gossip_closed[1][2:4] == ["Reachable", "READY"]
@@ -137,7 +163,7 @@ say(JSON.stringify([250, 400].map((time) => {
     assert raft_closed == [2, ["m3", "on", "Unreachable", "DOWN", "alive"]]
 
 
-def test_page_can_be_used_with_only_the_keyboard(tmp_path: Path) -> None:
+def test_page_can_be_used_with_only_the_keyboard(browser: Browser, tmp_path: Path) -> None:
     code = """
 press("Home"); say(byId("now").textContent);
 press("ArrowRight", { shiftKey: true }); press("ArrowRight", { shiftKey: true }); say(line());
@@ -150,7 +176,7 @@ press(" "); say(byId("play").textContent);
 press(" "); say(byId("play").textContent);
 """
 
-    output = driven(swarmsim.run(WORKER_CRASH).html(), TOOLS + code, tmp_path).split("|")
+    output = driven(browser, swarmsim.run(WORKER_CRASH).html(), code, tmp_path).split("|")
 
     assert output == [
         "0.000 s",
@@ -165,7 +191,7 @@ press(" "); say(byId("play").textContent);
     ]
 
 
-def test_search_finds_events_and_a_click_on_a_manager_explains_its_role(tmp_path: Path) -> None:
+def test_search_finds_events_and_a_click_on_a_manager_explains_its_role(browser: Browser, tmp_path: Path) -> None:
     code = """
 const search = byId("search");
 search.value = "w1 GOES down"; search.dispatchEvent(new Event("input")); say(byId("count").textContent);
@@ -175,7 +201,7 @@ press("1");
 document.querySelector(".ring .leader").dispatchEvent(new MouseEvent("click", { bubbles: true })); say(why()[0]);
 """
     result = swarmsim.run(str(ROOT / "scenarios" / "leader-crash.yaml"))
-    page = driven(result.html(), TOOLS + code.replace("w1", "m1"), tmp_path)
+    page = driven(browser, result.html(), code.replace("w1", "m1"), tmp_path)
 
     count, now, why = page.split("|")
 
@@ -186,44 +212,40 @@ document.querySelector(".ring .leader").dispatchEvent(new MouseEvent("click", { 
     )
 
 
-def test_two_runs_can_be_compared_at_the_same_time(tmp_path: Path) -> None:
+def test_two_runs_can_be_compared_at_the_same_time(browser: Browser, tmp_path: Path) -> None:
     """Figure 8 of the Raft paper is compared with the same run under the rule that prevents it."""
     scenario = swarmsim.load(str(ROOT / "scenarios" / "ablation" / "commit-own-term.yaml"))
     broken = swarmsim.run(scenario).html()
     scenario.switch([], ["commit-own-term"])
-    code = """
-window.location.hash = "#t=4.3";
-const file = { name: "other.html", text: async () => OTHER };
-Object.defineProperty(byId("file"), "files", { value: [file] });
-byId("file").dispatchEvent(new Event("change"));
-setTimeout(() => {
-  const applied = (id) => document.querySelectorAll(`#${id} td .committed`).length;
-  document.title = [byId("other-title").textContent, applied("picture"), applied("other-picture")].join("|");
-}, 500);
-""".replace("OTHER", json.dumps(swarmsim.run(scenario).html()).replace("<", "\\u003c"))
+    other = tmp_path / "other.html"
+    other.write_text(swarmsim.run(scenario).html(), encoding="utf-8")
 
-    title, applied, applied_with_the_rule = driven(broken, TOOLS + code, tmp_path).split("|")
+    with report(browser, broken, tmp_path) as page:
+        page.evaluate("window.location.hash = '#t=4.3'")
+        expect(page.locator("#now")).to_have_text("4.300 s")
+        page.set_input_files("#file", other)
+        expect(page.locator("#other-picture td").first).to_be_attached()
+        title = page.text_content("#other-title") or ""
+        applied = [page.locator(f"#{name} td .committed").count() for name in ("picture", "other-picture")]
 
     assert "FAIL · commit-own-term · seed 1" in title  # it expects the violation that the rule prevents
-    assert (int(applied), int(applied_with_the_rule)) == (1, 0)  # one server alone has committed index 2
+    assert applied == [1, 0]  # one server alone has committed index 2
 
 
-def test_names_that_contain_markup_are_escaped_in_all_tables(tmp_path: Path) -> None:
+def test_names_that_contain_markup_are_escaped_in_all_tables(browser: Browser, tmp_path: Path) -> None:
     evil = "<img src=x onerror=alert(1)>"
     trace = read_trace((line.replace("web", evil) for line in swarmsim.run(WORKER_CRASH).trace.lines()), "evil.jsonl")
-    page = tmp_path / "evil.html"
-    page.write_text(page_of_trace(trace, evil), encoding="utf-8")
 
-    shown = opened(page, tmp_path, "#t=24")
+    shown = opened(browser, page_of_trace(trace, evil), tmp_path, "#t=24")
 
     assert "<img" not in shown
     assert shown.count("&lt;img src=x onerror=alert(1)&gt;.2") > 5
 
 
-def test_step_labels_stay_within_the_lanes(tmp_path: Path) -> None:
+def test_step_labels_stay_within_the_lanes(browser: Browser, tmp_path: Path) -> None:
     code = "say(JSON.stringify([lanes.width, texts.filter(({ y }) => y < lanes.groups[0].y)]));"
 
-    width, texts = drawn(code, tmp_path)
+    width, texts = drawn(browser, code, tmp_path)
 
     output = [text["text"] for text in texts]
     assert output[0] == "join late: as worker"
@@ -232,7 +254,7 @@ def test_step_labels_stay_within_the_lanes(tmp_path: Path) -> None:
     assert all(text["from"] >= 0 and text["until"] <= width for text in texts)
 
 
-def test_labels_of_close_steps_are_shortened_and_do_not_overlap(tmp_path: Path) -> None:
+def test_labels_of_close_steps_are_shortened_and_do_not_overlap(browser: Browser, tmp_path: Path) -> None:
     scenario = swarmsim.Scenario(
         cluster={"managers": 1, "workers": 6},
         timeline=[{"at": f"{5 + 4 * i}s", "partition": f"w{i + 1}"} for i in range(6)],
@@ -245,7 +267,7 @@ lanes.draw();
 say(JSON.stringify(texts.filter(({ y }) => y < lanes.groups[0].y)));
 """
 
-    texts = json.loads(evaluated(LANES + code, SHARED_MODULES, tmp_path, run_data(swarmsim.run(scenario).history)))
+    texts = on_lanes(browser, code, swarmsim.run(scenario), tmp_path)
 
     assert len(texts) == 6
     assert all(
@@ -253,26 +275,26 @@ say(JSON.stringify(texts.filter(({ y }) => y < lanes.groups[0].y)));
     )
 
 
-def test_node_lane_starts_when_the_node_joins(tmp_path: Path) -> None:
+def test_node_lane_starts_when_the_node_joins(browser: Browser, tmp_path: Path) -> None:
     code = """
 const lane = lanes.groups.at(-1).lanes.find((one) => one.thing.name === "late");
 const inside = texts.filter(({ from, y }) => from > lanes.left && y > lane.y && y < lane.y + lane.height);
 say(JSON.stringify(inside.map(({ text, from }) => [text, lanes.timeAt(from) / 1e6])));
 """
 
-    texts = drawn(code, tmp_path)
+    texts = drawn(browser, code, tmp_path)
 
     assert texts
     assert all(at >= 20 for _, at in texts)
 
 
-def test_after_many_changes_within_a_pixel_a_lane_shows_the_last_value(tmp_path: Path) -> None:
+def test_after_many_changes_within_a_pixel_a_lane_shows_the_last_value(browser: Browser, tmp_path: Path) -> None:
     code = """
 const burst = { times: Array.from({ length: 5000 }, (_, i) => 1e6 + i), at: (time) => time - 1e6 };
 say(JSON.stringify([...lanes.spans(0, burst)]));
 """
 
-    spans = drawn(code, tmp_path)
+    spans = drawn(browser, code, tmp_path)
 
     assert len(spans) <= 3
     assert spans[-1][2] == [4999]
