@@ -27,8 +27,10 @@ from swarmsim.runner.batch.time_limit import limit_cpu_time
 from swarmsim.tools.explore.search import search
 
 LOOPBACK = {"host": "127.0.0.1", "scheduler_port": 0, "dashboard_address": "127.0.0.1:0"}
+#: By default, every process of a cluster measures itself 50 to 100 times a second, even while it is idle.
+WITHOUT_MONITORING = {"distributed.worker.profile.enabled": False, "distributed.admin.tick.interval": "1s"}
 SCENARIO = """\
-cluster: {managers: 3, workers: 2}
+cluster: {managers: 1, workers: 2}
 services: {web: {image: "nginx:1.27", deploy: {replicas: 4}}}
 components: [deadly:Deadly]
 timeline: [{at: steady + 1s, crash: one of workers, for: 20s}]
@@ -59,7 +61,7 @@ class Deadly(BinPack):
 def cluster() -> Iterator[LocalCluster]:
     """Start a scheduler with two workers on free loopback ports."""
     with (
-        dask.config.set({"distributed.scheduler.allowed-failures": 1}),
+        dask.config.set({"distributed.scheduler.allowed-failures": 1, **WITHOUT_MONITORING}),
         LocalCluster(n_workers=2, threads_per_worker=1, **LOOPBACK) as started,
     ):
         yield started
@@ -325,7 +327,7 @@ def test_sweep_on_a_cluster_matches_a_local_sweep_after_the_measure_changes(fold
 def test_faults_at_a_rate_give_the_same_rows_with_any_jobs_and_on_a_cluster(folder: Path, address: str) -> None:
     (folder / "rates.yaml").write_text(
         "cluster: {managers: 1, nodes: {m1: {availability: drain}}}\nservices: {web: {image: web}}\n"
-        "duration: 1h\ntimeline: [{crash: workers, mtbf: 15m, mttr: 1m}]\n"
+        "duration: 20m\ntimeline: [{crash: workers, mtbf: 5m, mttr: 1m}]\n"
     )
     arguments = ["sweep", "rates.yaml", "--set", "cluster.workers=1,2", "--seeds", "1..3", "-o", ""]
     reports = set()
