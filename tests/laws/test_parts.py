@@ -1,4 +1,7 @@
-"""If the report names a setting beside a part of an outage of over two seconds, changing it shortens the outage."""
+"""If the report names a setting beside a part of an outage of over two seconds, changing it shortens the outage.
+
+A setting that the report calls tied with it is changed too.
+"""
 
 from __future__ import annotations
 
@@ -14,20 +17,20 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.report.page import report_lines
-from tests.support import nightly
+from swarmsim.analysis.report.settings import TIED
+from tests.support import exceptions, nightly
 
 SEEDS = (1, 2, 3)
 MIN_PART = 2.0
 MIN_GAIN = 0.5
-#: The shorter settings. The second is for a node that would return before it is marked DOWN: its task then waits for
-#: the restart delay, which a global service's new task does not.
-SHARES = (0.25, 0.75)
-#: The cases in which, with the median seed, the pull ends just as the node is marked DOWN.
-TIES = (19, 30)
-#: The cases among which all ties are listed. Any case of a later night may be a tie.
-KNOWN_CASES = range(200)
+#: A shorter setting is this share of the given one.
+SHARE = 0.25
+#: The pull ends just as the node is marked DOWN, and the leader returns just as its successor is elected.
+TIES = [30, 261]
 #: A line of the table "Where the time went". A part's further settings have lines without the time and the phrase.
-ROW = re.compile(r" +(?:(?P<seconds>[\d.]+) s  \S.*?(?:  +|$))?(?P<key>[\w.-]*)(?:: (?P<value>.*))?")
+ROW = re.compile(r" +(?:(?P<seconds>[\d.]+) s  \S.*?(?:  +|$))?(?P<setting>.*)")
+
+Setting = tuple[str, str]  # a key and its value
 
 
 class Case(NamedTuple):
@@ -79,30 +82,40 @@ def scenario(case: Case) -> dict[str, Any]:
 
 
 def run(data: dict[str, Any], seed: int) -> swarmsim.Result:
-    return swarmsim.run(swarmsim.Scenario(**data), seed=seed, gossip=False).as_if_tested()
+    return swarmsim.run(swarmsim.Scenario(**data), seed=seed, gossip=False)
 
 
 def longest_outage(results: list[swarmsim.Result]) -> float:
     return median(result.history.downtime["web"].longest for result in results) / 1e6
 
 
-def printed_settings(result: swarmsim.Result) -> Counter[tuple[str, str]]:
-    """Return the seconds of the parts beside which each key and value are printed."""
-    lines = dropwhile(lambda text: not text.startswith("Where the time"), (line.text for line in report_lines(result)))
+class Printed(NamedTuple):
+    seconds: Counter[Setting]  # of the parts beside which the setting is named
+    ties: dict[Setting, list[Setting]]
+
+
+def printed_settings(result: swarmsim.Result) -> Printed:
+    report = "\n".join(line.text for line in report_lines(result))
+    unwrapped = re.sub(rf"{TIED.strip()}\n +", TIED, report).splitlines()
+    lines = dropwhile(lambda text: not text.startswith("Where the time"), unwrapped)
     next(lines, None)
-    settings: Counter[tuple[str, str]] = Counter()
-    seconds = 0.0
+    printed, seconds, last = Printed(Counter(), {}), 0.0, ("", "")
     for line in takewhile(lambda text: text.startswith("  "), lines):
         row = ROW.fullmatch(line)
         assert row, line
         seconds = float(row["seconds"] or seconds)
-        if row["key"]:
-            settings[row["key"], row["value"]] += seconds
-    return settings
+        key, _, value = row["setting"].removeprefix(TIED).partition(": ")
+        assert re.fullmatch(r"[\w.-]*", key), line
+        if row["setting"].startswith(TIED):
+            printed.ties.setdefault(last, []).append((key, value))
+        elif key:
+            last = key, value
+            printed.seconds[last] += seconds
+    return printed
 
 
 def changed(data: dict[str, Any], key: str, value: str, share: float) -> dict[str, Any]:
-    """Shorten a duration, turn the order of the update round, or delete any other key."""
+    """Shorten a duration or a timeout, turn the order of the update round, or delete any other key."""
     data = deepcopy(data)
     *path, last = key.split(".")
     keys = {"cluster": data, "for": data["timeline"][0]}.get(key.partition(".")[0], data["services"]["web"])
@@ -110,6 +123,8 @@ def changed(data: dict[str, Any], key: str, value: str, share: float) -> dict[st
         keys = keys.setdefault(name, {})
     if value == "stop-first":
         keys[last] = "start-first"
+    elif last == "election_tick":
+        keys[last] = int(int(value) * share)
     elif duration := re.match(r"([\d.]+)(ms|s|m)\b", value):
         milliseconds = float(duration[1]) * {"ms": 1, "s": 1000, "m": 60_000}[duration[2]]
         assert keys[last] == f"{milliseconds:.0f}ms", f"the report has another value of `{key}` than the file"
@@ -119,34 +134,32 @@ def changed(data: dict[str, Any], key: str, value: str, share: float) -> dict[st
     return data
 
 
-def shortens(data: dict[str, Any], key: str, value: str, before: list[swarmsim.Result]) -> bool:
-    others = ([run(changed(data, key, value, share), each) for each in SEEDS] for share in SHARES)
-    return any(longest_outage(other) < longest_outage(before) - MIN_GAIN for other in others)
+def outage_with(data: dict[str, Any], setting: Setting, share: float, printed: list[Printed]) -> float:
+    """Return the median outage if each run changes the setting, and those that its own report calls tied with it."""
+    results = []
+    for seed, own in zip(SEEDS, printed, strict=True):
+        other = data
+        for key, value in dict.fromkeys([setting, *own.ties.get(setting, ())]):
+            other = changed(other, key, value, share)
+        results.append(run(other, seed))
+    return longest_outage(results)
 
 
-@pytest.mark.parametrize("seed", nightly.first(8, KNOWN_CASES))
+@pytest.mark.parametrize("seed", [*TIES, *nightly.first(5, range(200))])
 def test_a_change_of_a_setting_that_the_report_names_shortens_the_outage(seed: int) -> None:
     data = scenario(generate(seed))
     results = [run(data, each) for each in SEEDS]
-    printed = [printed_settings(result) for result in results]
+    printed, limit = [printed_settings(result) for result in results], longest_outage(results) - MIN_GAIN
 
-    for key, value in sum(printed, Counter()):
-        if median(each[key, value] for each in printed) > MIN_PART:
-            helps = shortens(data, key, value, results)
-            # A pull runs while a lost node is being noticed. If both end together, neither setting helps alone.
-            if not helps and key == "x-sim.pull" and (seed in TIES or seed not in KNOWN_CASES):
-                base = deepcopy(data)
-                base["cluster"]["swarm"]["dispatcher_heartbeat"] = "1s"
-                helps = shortens(base, key, value, [run(base, each) for each in SEEDS])
-            # A leader that is off for a few seconds is likewise back just as its successor is elected.
-            if not helps and key == "for" and seed not in KNOWN_CASES:
-                base = deepcopy(data)
-                base["cluster"]["swarm"]["election_tick"] = 3
-                helps = shortens(base, key, value, [run(base, each) for each in SEEDS])
-            assert helps, (key, data)
+    for setting in sum((each.seconds for each in printed), Counter[Setting]()):
+        is_long = median(each.seconds[setting] for each in printed) > MIN_PART
+        if is_long and outage_with(data, setting, SHARE, printed) >= limit:
+            assert setting[0] == "for", (setting, data)
+            assert outage_with(data, setting, 0.75, printed) < limit, (setting, data)
+            exceptions.count("early-return")
 
 
 def test_the_generated_reports_name_settings_of_every_kind() -> None:
-    keys = {key for seed in range(30) for key, _ in printed_settings(run(scenario(generate(seed)), 1))}
+    keys = {key for seed in range(30) for key, _ in printed_settings(run(scenario(generate(seed)), 1)).seconds}
 
     assert keys >= {"cluster.swarm.dispatcher_heartbeat", "deploy.restart_policy.delay", "for", "x-sim.start"}

@@ -46,7 +46,7 @@ _NEED_A_LEADER = (
     Reason.FAILED_START, Reason.OLD_TASK, Reason.FAILED, Reason.REJECTED, Reason.NODE_DOWN,
 )  # fmt: skip
 #: The states in which a replica's new task may be held back, while its node already pulls the image.
-_HELD_BACK = (Reason.RESTART_DELAY, Reason.FAILED_START, Reason.OLD_TASK, Reason.EXITED, *ON_A_LOST_NODE)
+HELD_BACK = (Reason.RESTART_DELAY, Reason.FAILED_START, Reason.OLD_TASK, Reason.EXITED, *ON_A_LOST_NODE)
 _NOTICING = {
     Reason.NODE_OFF: "noticing that {node} was off",
     Reason.CUT_OFF: "noticing that a node was cut off",
@@ -310,7 +310,7 @@ def _obstacle(history: History, name: str, statuses: Statuses, status: Status, a
             return _obstacle(history, name, statuses, later[0][1], at)
     if status.reason not in ON_A_LOST_NODE and (partition := _partition_that_ends_it(history, later, at)):
         return partition
-    if status.reason in _HELD_BACK and (pull := _longer_pull(history, name, later, at)):
+    if status.reason in HELD_BACK and (pull := _longer_pull(history, name, later, at)):
         return pull if pull.event.at <= at else Status(Reason.PULLING, status.event)
     if status.reason in ON_A_LOST_NODE:
         return _obstacle_on_lost_node(history, name, statuses, status, at)
@@ -338,7 +338,7 @@ def _partition_that_ends_it(history: History, later: list[tuple[Micros, Status]]
 
 def _longer_pull(history: History, name: str, later: list[tuple[Micros, Status]], at: Micros) -> Status | None:
     """Return the status of a pull that is not over when the task that is held back at that time is released."""
-    since, status = next((step for step in later if step[1].reason not in _HELD_BACK), (at, None))
+    since, status = next((step for step in later if step[1].reason not in HELD_BACK), (at, None))
     if status is None or status.reason not in (Reason.PULLING, Reason.NO_REGISTRY):
         return None
     tasks = ((t.id, t.status.at(at)) for t in history.replicas.of(name).tasks if t.status.at(since) == status)

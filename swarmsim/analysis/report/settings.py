@@ -6,26 +6,40 @@ wait have none. These are facts and not advice.
 
 For example, a pinned replica must wait for its node, so the heartbeat is not named for it. Without `--all`, only the
 three worst services get their settings.
+
+Two waits that run side by side and end almost together are *tied*: shortening either alone gains nothing, so the part
+names the settings of both. An image is pulled while its task is held back, and managers elect a leader while a node is
+off.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
 
 from swarmsim.api.health import DEFAULT_INTERVAL, DEFAULT_RETRIES, DEFAULT_TIMEOUT, health_check
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerSpec
+from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros, format_duration, format_size
 from swarmsim.scenario.compose.measured import MEASURED
 from swarmsim.scenario.compose.origin import x_sim_settings
-from swarmsim.trace.events import ContainerExited, ContainerNotKilled, FaultEnded, FaultStarted, RestartScheduled
+from swarmsim.trace.events import (
+    ContainerExited,
+    ContainerNotKilled,
+    FaultEnded,
+    FaultStarted,
+    ImagePulled,
+    RestartScheduled,
+)
 from ..checks.result import RunResult
 from ..history import ServiceOutage
 from ..history.downtime import MIN_UPTIME
-from ..history.missing import Phase, outage_phases
+from ..history.leaderless import working_managers
+from ..history.missing import HELD_BACK, Phase, outage_phases
 from ..history.outage_causes import Blocker, hangs_on_storage, outage_causes
 from ..history.reasons import ON_A_LOST_NODE, Reason
 from ..history.settings import restart_limit, stop_first_setting
-from ..history.step_function import Period
+from ..history.step_function import Period, period_at
 from ..history.unsuitable import Unsuitability, unsuitable_nodes
 from .time_spent import last_probe_interval
 
@@ -36,6 +50,10 @@ _WAITS = (
     Reason.FAILED_START, Reason.FAILING_SPEC,
 )  # fmt: skip
 _X_SIM_KEYS = {Reason.PULLING: "pull", Reason.STARTING: "start", Reason.NOT_LISTENING: "listen"}
+#: Precedes a setting that must change together with the one before it.
+TIED = "tied with "
+#: An election ties with a node's return if it ends at most this much earlier: the node's agent must still register.
+ELECTION_TIE: Micros = 2_000_000
 
 
 def settings_of_parts(result: RunResult, name: str, outage: ServiceOutage, phases: Sequence[Phase]) -> list[list[str]]:
@@ -47,6 +65,10 @@ def settings_of_parts(result: RunResult, name: str, outage: ServiceOutage, phase
         last = (phase for phase in phases if phase.until == outage.until)
         deciding = [phase for phase in last if phase.reason in (*_WAITS, Reason.HANGING)]
     settings = [list(_settings(result, name, outage, phase)) if phase in deciding else [] for phase in phases]
+    for phase, own in zip(phases, settings, strict=True):
+        if own and phase.length >= MIN_UPTIME:
+            tied = [*_tied_with_pull(result, name, outage, phase), *_tied_election(result, phase)]
+            own[1:1] = [TIED + setting for setting in dict.fromkeys(tied)]
     order = stop_first_setting(result.history, name, Period(outage.since, outage.until))
     if order and not any(phase.reason in (*ON_A_LOST_NODE, Reason.NO_LEADER) for phase in phases):
         settings[0].insert(0, order)  # it decides the whole outage
@@ -58,9 +80,8 @@ def settings_of_wait(result: RunResult, name: str, outage: ServiceOutage, wait: 
     phases = outage_phases(result.history, name, outage)
     order = stop_first_setting(result.history, name, Period(outage.since, outage.until))
     parts = zip(phases, settings_of_parts(result, name, outage, phases), strict=True)
-    return list(
-        dict.fromkeys(s for phase, settings in parts for s in settings if phase.status.phase == wait or s == order)
-    )
+    named = (s for phase, settings in parts for s in settings if phase.status.phase == wait or s == order)
+    return list(dict.fromkeys(setting.removeprefix(TIED) for setting in named))
 
 
 def _is_wait(phase: Phase) -> bool:
@@ -72,7 +93,48 @@ def _is_election(result: RunResult, phase: Phase, phases: Sequence[Phase]) -> bo
     since = phase.until - phase.length
     follows = any(other.until == since and other.reason in ON_A_LOST_NODE and _is_wait(other) for other in phases)
     ends = (end for end in result.trace.of(FaultEnded) if since < end.at <= phase.until)
-    return phase.reason is Reason.NO_LEADER and follows and not any(ends)
+    return phase.reason is Reason.NO_LEADER and follows and not any(ends) and not _election_with_quorum(result, since)
+
+
+def _election_with_quorum(result: RunResult, at: Micros) -> Period | None:
+    """Return the time without a leader that includes `at`, if the managers needed no node to return to end it."""
+    period = period_at(result.history.without_leader, at)
+    parts = working_managers(result.history, period) if period else ()
+    return period if all(2 * part.connected > part.members for part in parts) else None
+
+
+def _tied_election(result: RunResult, phase: Phase) -> Iterator[str]:
+    """Yield the election timeout if a node returns just as a leader is elected, who must restart its replica."""
+    if phase.reason is Reason.NODE_OFF and _is_wait(phase):
+        if _election_with_quorum(result, phase.until - min(phase.length, ELECTION_TIE)):
+            cluster = result.scenario.cluster
+            if cluster.raft.election:
+                yield f"cluster.raft.election: {_format_range(cluster.raft.election)}"
+            else:
+                yield f"cluster.swarm.election_tick: {cluster.swarm.election_tick}"
+
+
+def _tied_with_pull(result: RunResult, name: str, outage: ServiceOutage, phase: Phase) -> Iterator[str]:
+    """Yield the settings of the other wait, if the phase ends with both a task's pull and its release."""
+    replicas = result.history.replicas
+    for replica in replicas.of(name).replicas.values():
+        for (since, _, held), (released, _, status) in pairwise(replica.status.spans(outage.since, outage.until)):
+            if not (held and status and held.reason in HELD_BACK and status.reason in _X_SIM_KEYS):
+                continue
+            pulled = replicas.tasks[status.event.event.task].latest.get(ImagePulled)
+            if pulled is None or released - since < MIN_UPTIME:
+                continue
+            ends = (released, pulled.at, phase.until)
+            if max(ends) - min(ends) >= MIN_UPTIME:
+                continue
+            if phase.reason is Reason.PULLING:
+                node = result.history.nodes.by_name.get(held.node)
+                other = held._replace(is_unnoticed=node is not None and node.state.at(released) is NodeState.DOWN)
+            elif phase.reason is held.reason:
+                other = status._replace(reason=Reason.PULLING)
+            else:
+                continue
+            yield from _settings(result, name, outage, phase._replace(reason=other.reason, status=other))
 
 
 def _settings(result: RunResult, name: str, outage: ServiceOutage, phase: Phase) -> Iterator[str]:
@@ -177,5 +239,9 @@ def _x_sim(result: RunResult, name: str, container: ContainerSpec, key: str) -> 
     value, given = getattr(container.behaviour, key), x_sim_settings(result.scenario.stack.part_defining(name), name)
     if key not in given and value == getattr(DEFAULT_BEHAVIOUR, key):
         return f"x-sim.{key} (assumed)"
-    text = f"x-sim.{key}: {'..'.join(dict.fromkeys(map(format_duration, value)))}"
+    text = f"x-sim.{key}: {_format_range(value)}"
     return f"{text} (measured)" if key not in given and MEASURED in given else text
+
+
+def _format_range(times: tuple[Micros, Micros]) -> str:
+    return "..".join(dict.fromkeys(map(format_duration, times)))

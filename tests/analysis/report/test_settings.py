@@ -11,7 +11,7 @@ import pytest
 import swarmsim
 from swarmsim.analysis.history.missing import outage_phases
 from swarmsim.analysis.report.failures import failures_to_print
-from swarmsim.analysis.report.settings import settings_of_parts
+from swarmsim.analysis.report.settings import TIED, settings_of_parts
 from swarmsim.analysis.report.time_spent import describe_parts
 
 Keys = dict[str, Any]
@@ -104,6 +104,40 @@ def test_the_order_is_named_only_if_the_new_task_fits_beside_the_old(web: Keys, 
 
 def test_the_order_is_named_if_the_new_task_fits_nowhere() -> None:
     assert ORDER in named(run({}, UPDATE | {"deploy": {"placement": {"constraints": ["node.labels.a == b"]}}}))
+
+
+@pytest.mark.parametrize(
+    ("pull", "settings"),
+    [
+        ("3s", [DELAY]),
+        ("4700ms", [DELAY, f"{TIED}x-sim.pull: 4.7s"]),
+        ("5300ms", ["x-sim.pull: 5.3s", TIED + DELAY]),
+        ("7s", ["x-sim.pull: 7s"]),
+    ],
+)
+def test_a_pull_and_the_restart_delay_are_both_named_if_they_end_together(pull: str, settings: list[str]) -> None:
+    result = run({"x-sim": {"starts_on": "w1", "pull": pull}}, CRASH)
+
+    assert named(result) == [HEARTBEAT, *settings, START]
+
+
+@pytest.mark.parametrize(
+    ("managers", "length", "settings"),
+    [
+        (3, "1s", []),  # the election takes longer
+        (3, "8s", ["for: 8s (crash)", f"{TIED}cluster.swarm.election_tick: 10"]),
+        (3, "25s", ["for: 25s (crash)"]),
+        (1, "8s", ["for: 8s (crash)"]),  # the election begins only with the return
+    ],
+)
+def test_a_leaders_return_is_tied_with_an_election_that_ends_as_it_returns(
+    managers: int, length: str, settings: list[str]
+) -> None:
+    web = {"deploy": {"placement": {"constraints": ["node.hostname == m1"]}}}
+
+    result = run(web, {"at": "40s", "crash": "m1", "for": length}, cluster={"managers": managers, "workers": 2})
+
+    assert table(result)[0][2] == settings
 
 
 def test_nothing_is_pulled_while_the_node_is_off() -> None:
