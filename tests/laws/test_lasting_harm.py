@@ -110,7 +110,7 @@ def case(seed: int) -> Data:
 
 
 def run(data: Data, gossip: bool = True) -> swarmsim.Result:
-    return runner.run(swarmsim.Scenario(**data), gossip=gossip).as_if_tested()
+    return runner.run(swarmsim.Scenario(**data), gossip=gossip)
 
 
 def harm_verdict(result: swarmsim.Result) -> Verdict | None:
@@ -135,31 +135,33 @@ def with_printed_lines(data: Data, verdict: Verdict) -> Data:
 def check(seed: int) -> set[tuple[str, bool]]:
     """Assert the law. Return each kind for which `harm` has rightly failed, and whether `duration` ended that run."""
     data, rng, counted = case(seed), Random(seed), set()
-    long = run(data | {"duration": f"{LONG}s"}, gossip=False)
+    natural = run(data)
+    long = run(data | {"duration": f"{max(LONG, natural.ended_at // runbooks.SECOND + 60)}s"}, gossip=False)
     found = witness.find_harm(data, long.trace, long.ended_at)
     unaccepted = {harm for harm in found if not witness.may_accept(data, *harm)}
     last_start = max((int(entry["at"][:-1]) for entry in data["timeline"]), default=5)
     cut = data | {"duration": f"{last_start + rng.randint(1, rng.choice([20, 60, 150]))}s"}
-    natural, short = run(data), run(cut)
+    short = run(cut)
 
     for keys, result in ((data, long), (data, natural), (cut, short)):
         verdict = harm_verdict(result)
+        objections = [failure for failure in result.failures if not failure.is_untested]
         blamed = {problem.service for problem in verdict.violations} if verdict is not None else set()
-        assert not (unaccepted and result.passed), ("a false PASS", unaccepted, keys)
+        assert objections or not unaccepted, ("a false PASS", unaccepted, keys)
         assert blamed <= {service for _, service in found}, ("a false FAIL", verdict, keys)
-        if result is long:
-            continue
+
+    for keys, result in ((data, natural), (cut, short)):
+        verdict = harm_verdict(result)
         assert run(keys, gossip=False).state == result.state, ("gossip matters", keys)
         if verdict is not None:
             accepting = with_printed_lines(keys, verdict)
             left = harm_verdict(run(accepting, gossip=False))
-            was_hidden = left is not None and result is short and (verdict.state, left.state) == ("FAIL", "UNKNOWN")
-            assert left is None or was_hidden, ("not accepted", left, accepting)  # a FAIL leaves out what is in doubt
+            assert left is None, ("not accepted", left, accepting)
+            blamed = {problem.service for problem in verdict.violations}
             counted |= {(kind, result is short) for kind, service in unaccepted if service in blamed}
 
     assert short.state in (natural.state, "UNKNOWN"), ("the instant matters", short.verdicts, natural.verdicts, cut)
-    if long.ended_at > natural.ended_at:  # the bound of convergence can be longer still
-        assert natural.state == long.state, ("the end matters", natural.verdicts, long.verdicts, data)
+    assert natural.state == long.state, ("the end matters", natural.verdicts, long.verdicts, data)
     return counted
 
 

@@ -72,6 +72,7 @@ HARM_RULES = """\
 - The run waits for a version's first crash if that is due within ten minutes, and for routes that gossip is about to
   restore. If `duration` cuts off that wait or the fault, the verdict is UNKNOWN.
 - It is also UNKNOWN if you gave no nodes, and other nodes might have avoided the harm.
+- A FAIL for other harm also states such doubtful harm, and prints the lines that accept both.
 - Harm does not change the [outcome](../checks.md#outcomes)."""
 
 HELD_RULES = """\

@@ -29,9 +29,10 @@ def harm_verdicts(result: FinishedRun, others: Sequence[Verdict]) -> list[Verdic
     certain = [harm for harm in harms if not harm.doubt]
     if not certain and not (harms and all(verdict.passed for verdict in others)):
         return []
-    harms = certain or harms
-    first, *more = (harm.text for harm in harms)
-    facts = tuple(f"{text}." for text in more)
+    first, *more = (harm.text for harm in certain or harms)
+    # A FAIL also states the harm in doubt, and how to accept it. Otherwise its lines would only make the run UNKNOWN.
+    harms.sort(key=lambda harm: bool(harm.doubt))
+    facts = tuple(f"{harm.text}." for harm in harms[1:])
     worst, advice = harms[0], [f"{harms[0].advice}."] if harms[0].advice else []
     remarks = (*advice, *_how_to_accept(harms, result))
     explanation = Explanation(worst.headline, facts, remarks=remarks, brief=worst._replace(reason="").headline)

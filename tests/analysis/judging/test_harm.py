@@ -305,6 +305,20 @@ def test_a_fault_that_is_due_to_end_after_the_run_is_no_lasting_harm(fault: Keys
     assert run({"web": WEB}, fault | keys, duration="90s").state == state
 
 
+def test_a_fail_also_states_the_harm_in_doubt_and_its_lines_accept_both() -> None:
+    services, fault = {"web": WEB, **job()}, blocked(4789, **{"for": "100s"})
+
+    result = run(services, fault, duration="90s")
+
+    explanation = result.verdicts[-1].explanation
+    lines = yaml.safe_load("\n".join(explanation.remarks[1:]))
+    assert harm_of(result) == [("too-few-completions", "migrate")]
+    assert [fact.split()[0] for fact in explanation.facts] == ["web"]
+    assert [line["service"] for line in lines] == ["migrate", "web"]
+    assert run(services, fault, duration="90s", expect=lines[:1]).state == "UNKNOWN"
+    assert run(services, fault, duration="90s", expect=lines).state == "PASS"
+
+
 @pytest.mark.parametrize(("until", "harm"), [("25s", [("leader-cannot-commit", "")]), ("80s", [])])
 def test_a_frozen_leader_is_reported_once_if_an_expectation_has_seen_it(until: str, harm: list[Any]) -> None:
     earlier = [{"at": "10s", "crash": "m1", "for": "5s"}] if harm else []
