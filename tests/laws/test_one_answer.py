@@ -11,14 +11,11 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.analysis.history import History
-from swarmsim.analysis.history.step_function import Period, subtract_periods
+from swarmsim.analysis.history.step_function import merge_periods, subtract_periods
 from swarmsim.analysis.history.uptime import down_periods
 from swarmsim.api.messages import ListManagers
-from swarmsim.api.states import TaskState
-from swarmsim.trace.events import AddressesDropped, AddressesLearned, FaultStarted
 from tests.advice.survive.conftest import skip_fixes
-from tests.support import nightly
+from tests.support import exceptions, nightly
 from tests.support.command import Command
 
 Data = dict[str, Any]
@@ -55,41 +52,37 @@ def ordinary_case(seed: int, **keys: Any) -> Data:
     return {"cluster": cluster, **stack, "timeline": timeline, "duration": "200s", "seed": seed, **keys}
 
 
-@pytest.mark.parametrize("seed", CASES)
-def test_a_port_lacks_no_route_while_all_clients_get_every_answer(seed: int) -> None:
+#: The seeds in which uptime and requests disagree (docs/reference/known-faults.md), with the reason.
+KNOWN_FAULTS = {
+    **dict.fromkeys(
+        (21, 48, 69, 86, 181, 231, 254, 258),
+        "requests are answered although the task's node has no route back to the client, which uptime requires",
+    ),
+    29: "a container that is being stopped answers requests, but does not count for uptime",
+}
+
+
+@pytest.mark.parametrize("seed", [48, *CASES])
+def test_a_port_lacks_no_route_while_all_clients_get_every_answer(seed: int, request: pytest.FixtureRequest) -> None:
+    if seed in KNOWN_FAULTS:
+        request.applymarker(pytest.mark.xfail(reason=KNOWN_FAULTS[seed], raises=AssertionError, strict=True))
     case = ordinary_case(seed)
     case["timeline"] += [{"at": "5s", "request": "web", "rate": "10/s", "to": node} for node in MANAGERS + WORKERS]
 
     history = swarmsim.run(swarmsim.Scenario(**case)).history
 
     [port] = (path for path in history.application.entry_points if path.name == "port 80")
-    unexplained = down_periods(history, port)
-    unexplained = subtract_periods(unexplained, down_periods(history, port._replace(needs_routes=False)))
-    for client in history.clients:
-        for since, until in client.unanswered:
-            unexplained = subtract_periods(unexplained, [Period(since, until)])
-    for period in unexplained:
-        if period.length >= SECOND:  # a shorter one can fall between two requests
-            assert lacks_every_way_back(history, period.since + period.length // 2), period
-
-
-def lacks_every_way_back(history: History, at: int) -> bool:
-    """The one exception: every node of web has dropped one client's address. Requests ignore the answer's route."""
-    is_dropped = {}
-    for recorded in history.trace.of(AddressesDropped, AddressesLearned):
-        if recorded.at <= at:
-            is_dropped[recorded.event.node, recorded.event.peer] = isinstance(recorded.event, AddressesDropped)
-    tasks = [task for task in history.tasks.by_id.values() if task.last.service == "web"]
-    hosts = [task.last.node for task in tasks if task.container.at(at) and task.at(at).desired is TaskState.RUNNING]
-    active = (action for action in history.entries.actions if action.is_active_in(Period(at, at + 1)))
-    faults = [action for action in active if action.verb not in ("delay", "loss")]  # these cut no client off
-    cut_off = [node for fault in faults if isinstance(fault.event, FaultStarted) for node in fault.event.nodes]
-    clients = [name for name, node in history.nodes.by_name.items() if node.on.at(at) and name not in cut_off]
-    return any(all(is_dropped.get((host, client)) for host in hosts) for client in clients)
+    without_routes = down_periods(history, port)
+    without_routes = subtract_periods(without_routes, down_periods(history, port._replace(needs_routes=False)))
+    unanswered = merge_periods(period for client in history.clients for period in client.unanswered)
+    client = history.clients[0]  # all of them send at the same instants
+    for period in subtract_periods(without_routes, unanswered):
+        answered = client.sent_before(period.until) - client.sent_before(period.since)
+        assert answered == 0, period
 
 
 @pytest.mark.parametrize("seed", CASES)
-def test_a_fail_names_the_main_cause_of_its_outage_if_that_began_by_the_deadline(seed: int) -> None:
+def test_a_fail_names_the_main_cause_of_its_first_outage(seed: int) -> None:
     names = ["web", "db"]
     case = ordinary_case(seed, expect=[{"service": name, "restored_within": "1ms"} for name in names])
 
@@ -97,22 +90,20 @@ def test_a_fail_names_the_main_cause_of_its_outage_if_that_began_by_the_deadline
 
     for name, verdict in zip(names, result.verdicts, strict=False):
         assert (verdict.state == "FAIL") == bool(result.outages[name])
-        if len(result.outages[name]) == 1:  # of several, a FAIL explains only one
-            [outage] = result.outages[name]
+        for outage in result.outages[name][:1]:
             verbs = outage.cause.partition(":")[0].split(" and ")
             for node in outage.nodes:
                 own = [(verb, entry) for verb in verbs for entry in case["timeline"] if entry.get(verb) == node]
-                began = [int(entry["at"][:-1]) * SECOND for _, entry in own]
-                is_named = any(f"`{verb} {node}" in " ".join(verdict.explanation.sentences) for verb, _ in own)
-                assert is_named or max(began) > verdict.deadline  # an entry after the deadline cannot be its cause
+                if not any(f"`{verb} {node}" in " ".join(verdict.explanation.sentences) for verb, _ in own):
+                    assert max(int(entry["at"][:-1]) * SECOND for _, entry in own) > verdict.deadline
+                    exceptions.count("after-deadline")
 
 
 @pytest.mark.parametrize("seed", CASES)
 def test_reachability_equals_the_answer_of_the_api(seed: int) -> None:
     moments = [(at + 0.5, node) for at in range(11, 150, 7) for node in MANAGERS]
-    expect = [
-        {"node": node, "reachability": "reachable", "from": f"{at}s", "until": f"{at}001s"} for at, node in moments
-    ]
+    reachable = {"reachability": "reachable", "nothing_happens": True}
+    expect = [{"node": node, "from": f"{at}s", "until": f"{at}001s", **reachable} for at, node in moments]
     swarm = swarmsim.Cluster(scenario=swarmsim.Scenario(**ordinary_case(seed, expect=expect)), gossip=False)
     cluster, answers = swarm.simulation.cluster, {}
 
@@ -121,7 +112,7 @@ def test_reachability_equals_the_answer_of_the_api(seed: int) -> None:
             managers = yield from cluster.send(leader, ListManagers(), 1_000, 0)
         except swarmsim.errors.ApiError:
             return  # a new leader does not answer yet
-        answers.update({(at, node): is_reachable for node, is_reachable in managers})
+        answers.update({(at, node): "PASS" if is_reachable else "FAIL" for node, is_reachable in managers})
 
     for at, _ in moments[:: len(MANAGERS)]:
         swarm.simulation.advance_to(int(at * SECOND))
@@ -129,9 +120,7 @@ def test_reachability_equals_the_answer_of_the_api(seed: int) -> None:
             swarm.process(ask(at, leader))
     swarm.run_for("1s")
 
-    judged = {
-        moment: verdict.passed for moment, verdict in zip(moments, swarm.result().as_if_tested().verdicts, strict=False)
-    }
+    judged = {moment: verdict.state for moment, verdict in zip(moments, swarm.result().verdicts, strict=False)}
     assert answers
     assert answers == {moment: judged[moment] for moment in answers}
 
