@@ -47,7 +47,8 @@ class TimeRecorder:
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(self, item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         report = yield
-        if report.when == "teardown" and not item.get_closest_marker("nightly"):
+        # Not after the teardown, because a browser that is closed there takes its CPU time with it.
+        if report.when == "call" and not item.get_closest_marker("nightly"):
             report.user_properties.append(("cpu_seconds", _cpu_seconds() - self._started))  # xdist sends these
         return report
 
