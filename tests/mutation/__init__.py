@@ -3,6 +3,12 @@ r"""Plants small mistakes in the source, and reports those that no quick test fi
 One at a time, it shifts or negates each comparison, drops the last operand of each `and` and `or`, and deletes each
 call. Digests and golden files do not count as tests. Without `--tests`, it uses all quick tests of the core.
 
+If a surviving mistake changes behaviour, add a small test that takes its expected value from SwarmKit, the paper or the
+manual. Delete a condition only if it never matters and does not mirror upstream.
+
+To see whether CI has lost power, run it with `--marks 'not heavy and not nightly'`, and then try the survivors with
+`--only FILE --marks 'heavy and not nightly'`. Each mistake that only the second run finds needs a small test.
+
 This measures the regression suite, in about 20 minutes. `--only FILE` repeats the survivors of an earlier output.
 
     .venv/bin/python -m tests.mutation --seconds 90 \

@@ -24,6 +24,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.mutation", description=__doc__)
     parser.add_argument("files", nargs="+", type=Path, help="source files, relative to the current folder")
     parser.add_argument("--tests", nargs="+", default=[f"tests/{name}" for name in FOLDERS.split()])
+    parser.add_argument("--marks", default="not slow and not heavy and not nightly", help="as for `pytest -m`")
     parser.add_argument("--only", type=Path, help="try only the mistakes that are listed in this earlier output")
     parser.add_argument("--seconds", type=float, default=3, help="the CPU time after which a mistake has survived")
     options = parser.parse_args()
@@ -41,7 +42,7 @@ def main() -> int:
 
     search = MistakeSearch([file for file in files if file.mistakes], options.seconds)
     with tempfile.TemporaryDirectory() as folder:
-        settings = ["-q", "--capture=sys", "--tb=no", f"--basetemp={folder}", "-m", "not slow and not nightly"]
+        settings = ["-q", "--capture=sys", "--tb=no", f"--basetemp={folder}", "-m", options.marks]
         return pytest.main([*settings, *options.tests], plugins=[search])
 
 
