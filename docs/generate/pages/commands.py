@@ -56,6 +56,12 @@ def page() -> Iterator[str]:
     yield _options([param for param in shared if param.name not in STACK_OPTIONS])
     yield "These apply only to stack files. A scenario has [keys](scenario-keys.md) for the same purposes."
     yield _options([param for param in shared if param.name in STACK_OPTIONS])
+    yield "## Secrets in errors"
+    yield (
+        "An error does not repeat the value after a name in capitals or a name such as `password` or `token`, the "
+        "password of a URL, a key in PEM format, or a token of 20 or more characters with digits and both cases. "
+        "Other values are quoted, so that you can see a typo."
+    )
     yield "## Replacing output files"
     yield (
         "An [output](../running.md#output-files) replaces only an empty file or an earlier output of the same kind. "

@@ -3,7 +3,8 @@
 The file has one JSON object per line: a header that describes what was run and with which code, then one record per
 run. Lines are only appended. A log for a different scenario, input files or components is rejected. A log from another
 version of swarmsim is accepted and keeps its lines, but its runs are repeated below a new header. That version may have
-had other defaults (`defaults.py`).
+had other defaults, such as other built-in services, examples or assumed nodes. An option that only changed such a
+default can then go unnoticed, but no old result is used.
 
 A log is often kept or shared, so it has no value of a variable that may be secret, and no fast hash of a file, which
 may contain only a password.

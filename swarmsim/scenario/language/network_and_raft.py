@@ -271,7 +271,8 @@ class RaftSettings(ScenarioModel):
     membership: Literal["applied", "appended"] = Field(
         default="applied",
         description="A server uses a configuration once it is `applied`, as in etcd, or, with `only: raft`, once it "
-        "is `appended` to its log, as in the paper.",
+        "is `appended` to its log, as in the paper. A removed server then campaigns until it knows that its removal is "
+        "committed, but does not count its own vote.",
     )
 
     @model_validator(mode="before")
