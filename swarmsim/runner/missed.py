@@ -115,7 +115,7 @@ def _is_tested(e: BoundExpectation, entries: Sequence[TimelineAction], scenario:
         return not names or any(_hits_service(entry, names, history) for entry in entries)
     if e.restored_within:  # only a lost leader tests how soon it is replaced; `0s` says that it is never lost
         return False
-    nodes = set(e.names) if e.subject == "node" else managers
+    nodes = {name for part in e.parts() for name in part.names} if e.subject == "node" else managers
     hit = (entry.event.hit_nodes if isinstance(entry.event, FaultStarted) else entry.nodes for entry in entries)
     return any(e.subject == "event" or not nodes.isdisjoint(names) for names in hit)
 

@@ -56,6 +56,18 @@ def test_the_advice_for_a_fault_that_missed_names_the_service_of_each_expectatio
         assert f"node running {name}.1" in verdict.seen
 
 
+@pytest.mark.parametrize(("node", "is_tested"), [("away.target", True), ("m1", False)])
+def test_any_batch_tests_an_expectation_on_its_target_even_if_the_first_was_refused(node: str, is_tested: bool) -> None:
+    no_leader = {"at": "10s", "freeze": "m1", "for": "2s"}
+    drain = {"at": "11s", "name": "away", "drain": "workers", "parallel": 1, "every": "1m"}
+
+    result = run({"node": node, "state": "ready", "within": "5s", "after": "away.end"}, no_leader, drain)
+
+    assert [bool(action.error) for action in result.history.entries.actions if action.verb == "drain"] == [True, False]
+    assert result.verdicts[0].passed == is_tested
+    assert result.verdicts[0].is_untested != is_tested
+
+
 def test_a_fault_that_missed_is_harmless_if_another_tests_the_expectation() -> None:
     result = run(RESTORED, MISS, KILL)
 
