@@ -170,6 +170,8 @@ def _scenario(rng: Random, subject: str, key: str, feature: str) -> Data:
         timeline.append({"name": f"e{number}", "at": f"{time}s", **action, **length})
     _add_feature(rng, timeline, feature)
     expectation = recipe.condition | _timing(rng, subject, key, timeline, feature)
+    if "reached_within" not in expectation:  # there, the key would also change what is expected
+        expectation["nothing_happens"] = True  # so that it can pass in a run without the harm
     if key == "lost":
         timeline.append({"name": "client", "at": "8s", "request": "web", "rate": "1/s", "for": "70s"})
     return {

@@ -10,6 +10,7 @@ from typing import Any
 
 import swarmsim
 from swarmsim.analysis.checks import Verdict
+from tests.support import exceptions
 
 Data = dict[str, Any]
 SECOND = 1_000_000
@@ -22,7 +23,7 @@ def seeds(count: int) -> range:
 
 
 def run(data: Data, **keys: Any) -> swarmsim.Result:
-    return swarmsim.run(swarmsim.Scenario(**data | keys), gossip=False).as_if_tested()
+    return swarmsim.run(swarmsim.Scenario(**data | keys), gossip=False)
 
 
 def scenario(rng: Random, repairs: bool = True) -> Data:
@@ -140,6 +141,14 @@ def with_entry_point(data: Data) -> Data:
         "networks": {"app": {}},
         "services": services | {"web": web, "db": services["db"] | {"networks": ["app"]}},
     }
+
+
+def agree(one: Verdict, other: Verdict) -> bool:
+    """Return whether the verdicts have the same state, or one passes and the other is only untested."""
+    if (one.passed and other.is_untested) or (other.passed and one.is_untested):
+        exceptions.count("untested")
+        return True
+    return one.state == other.state
 
 
 def passes_if_strict(verdict: Verdict) -> bool:

@@ -15,7 +15,7 @@ import pytest
 
 import swarmsim
 from swarmsim.analysis.report.failures import find_failures
-from tests.support import nightly
+from tests.support import exceptions, nightly
 from . import runbooks
 from .failures import failing_scenario, verbs_of
 from .runbooks import Data
@@ -30,7 +30,7 @@ FURTHER_SEEDS = range(1001, 1006)
 
 
 class Run(NamedTuple):
-    states: dict[str, str]  # by the name of the verdict
+    states: dict[str, str]  # by the name of the verdict; `untested` is a kind of UNKNOWN
     began: dict[str, int]  # by the name of the entry
     not_fired: set[str]
     refused: set[str]
@@ -74,7 +74,7 @@ class Case:
                     steps = [action.at for action in entries.actions if action.verb in verbs_of(entry)]
                     began |= {entry["name"]: min(steps)} if steps else {}
             refused = {action.label for action in entries.actions if action.error}
-            states = {verdict.name: str(verdict.state) for verdict in result.as_if_tested().verdicts}
+            states = {v.name: "untested" if v.is_untested else str(v.state) for v in result.verdicts}
             self._runs[repr(data)] = Run(states, began, set(entries.not_fired), refused)
         return self._runs[repr(data)]
 
@@ -107,12 +107,16 @@ class Case:
         timeline = [at_its_old_time(entry) if entry["name"] in not_fired else entry for entry in timeline]
         return self.run(seed=seed, timeline=timeline, expect=expect)
 
-    def passes_without(self, verdict: str, names: Collection[str], seed: int) -> bool:
+    def state_without(self, verdict: str, names: Collection[str], seed: int) -> str:
         """A removal counts only if the other entries take place, as far as they do in the whole scenario."""
         run = self.run_without(names, seed)
         if run.left_out and not run.left_out <= self.run(seed=seed).left_out:
-            return False
-        return run.states.get(verdict, "PASS") == "PASS"
+            return "UNKNOWN"
+        return run.states.get(verdict, "PASS")
+
+    def helps(self, verdict: str, names: Collection[str], seed: int) -> bool:
+        """Return whether the removal is one that swarmsim should find."""
+        return self.state_without(verdict, names, seed) in ("PASS", "untested")
 
     def failing_seeds(self, verdict: str) -> list[int]:
         """Return the run's own seed, and up to two of the next ten with which the verdict fails too."""
@@ -125,11 +129,11 @@ class Case:
         if len(seeds) < 3:
             return []
         names = [name for name in self.entries if verdict != self.expectation or not self.is_premise([name])]
-        return [name for name in names if all(self.passes_without(verdict, [name], seed) for seed in seeds)]
+        return [name for name in names if all(self.helps(verdict, [name], seed) for seed in seeds)]
 
     def holds(self, verdict: str, names: Collection[str]) -> bool:
         """Return whether the verdict passes without the entries with four of five further seeds."""
-        passes = (offset for offset in FURTHER_SEEDS if self.passes_without(verdict, names, self.seed + offset))
+        passes = (n for n in FURTHER_SEEDS if self.state_without(verdict, names, self.seed + n) == "PASS")
         return len(list(islice(passes, 4))) == 4
 
     def is_late(self, name: str) -> bool:
@@ -199,7 +203,6 @@ def test_98_percent_of_the_stated_removals_hold_with_further_seeds(count: int) -
 
 @pytest.mark.parametrize("number", NUMBERS)
 def test_no_entry_is_named_that_began_after_the_verdict_was_certain(number: int) -> None:
-    """There is one exception: if the condition broke twice, it passes only without an early and a late entry."""
     case = case_of(number)
 
     [statement] = [each for each in case.statements if each.verdict == case.expectation]
@@ -211,4 +214,5 @@ def test_no_entry_is_named_that_began_after_the_verdict_was_certain(number: int)
         assert early, case
         if early != names:
             seeds = case.failing_seeds(case.expectation)
-            assert not all(case.passes_without(case.expectation, early, seed) for seed in seeds), case
+            assert not all(case.helps(case.expectation, early, seed) for seed in seeds), case
+            exceptions.count("broke-twice")

@@ -8,7 +8,7 @@ import pytest
 
 import swarmsim
 from swarmsim.trace.events import StepAnswered
-from tests.support import nightly
+from tests.support import exceptions, nightly
 from . import runbooks
 from .runbooks import Data
 
@@ -75,7 +75,7 @@ def swarm_case(rng: Random) -> Data:
         "cluster": {"managers": managers, "workers": 2, "raft": rng.choice([{}, *TIMERS])},
         "services": {"web": web},
         "timeline": timeline,
-        "expect": [{"service": "web", "running": desired, "at": "end"}],
+        "expect": [{"service": "web", "running": desired, "at": "end", "nothing_happens": True}],
     }
 
 
@@ -92,10 +92,11 @@ def case(seed: int) -> Data:
     return {"seed": seed} | (swarm_case if seed % 2 else raft_case)(Random(seed))
 
 
-def is_excused(result: swarmsim.Result) -> bool:
-    """Return whether the law says nothing about this run."""
-    is_refused = any(answer.event.error for answer in result.trace.of(StepAnswered))
-    return is_refused or result.outcome in ("limitation", "unsatisfiable")
+def exception_for(result: swarmsim.Result) -> str:
+    """Return the reason why the law says nothing about this run, or ""."""
+    if any(answer.event.error for answer in result.trace.of(StepAnswered)):
+        return "refused-step"
+    return "cannot-converge" if result.outcome in ("limitation", "unsatisfiable") else ""
 
 
 @pytest.mark.parametrize("seed", nightly.first(SAMPLE, runbooks.seeds(500)))
@@ -104,9 +105,11 @@ def test_a_correct_cluster_converges_and_ends_with_its_desired_replicas(seed: in
 
     result = runbooks.run(data)
 
-    replicas = result.as_if_tested().verdicts[: len(data.get("expect", ()))]
+    replicas = result.verdicts[: len(data.get("expect", ()))]
     [convergence] = [verdict for verdict in result.verdicts if verdict.name == "convergence"]
-    assert is_excused(result) or all(verdict.passed for verdict in (*replicas, convergence)), data
+    if not all(verdict.passed for verdict in (*replicas, convergence)):
+        assert exception_for(result), data
+        exceptions.count(exception_for(result))
 
 
 def test_the_sample_has_every_raft_step_and_no_excused_run() -> None:
@@ -115,4 +118,4 @@ def test_the_sample_has_every_raft_step_and_no_excused_run() -> None:
     keys = {key for data in cases for entry in data["timeline"] for key in entry}
 
     assert keys >= {"propose", "change_members", "read", "campaign", "set_timer"}
-    assert not any(is_excused(runbooks.run(data)) for data in cases)
+    assert not any(exception_for(runbooks.run(data)) for data in cases)

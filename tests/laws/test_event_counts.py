@@ -63,6 +63,6 @@ def test_each_count_equals_that_in_the_saved_trace(seed: int) -> None:
 
     lines = saved_lines(result)
     assert len(cases) > 20
-    for (keys, since, until), limit, verdict in zip(cases, limits, result.as_if_tested().verdicts, strict=False):
+    for (keys, since, until), limit, verdict in zip(cases, limits, result.verdicts, strict=False):
         found = tuple(line["seq"] for line in lines if since <= line["at"] < until and matches(keys, line))
         assert (verdict.counted, verdict.state) == (found, "PASS" if len(found) <= limit else "FAIL"), verdict.name

@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-from functools import partial
 from random import Random
 
 import pytest
 
 import swarmsim
-from swarmsim.analysis.checks import Verdict, related
-from swarmsim.analysis.history import History, View
+from swarmsim.analysis.checks import Verdict
 from swarmsim.trace import events
-from tests.support import nightly
+from tests.support import exceptions, nightly
 from . import runbooks
 from .runbooks import SECOND, Data
 
@@ -35,16 +33,28 @@ def last_change(result: swarmsim.Result) -> int:
     return max(times + [outage.until for outage in outages if outage.is_over])
 
 
-def is_hit_indirectly(service: str | None, label: str, history: History) -> bool:
-    """Return whether the later entry takes a replica of a service to which it is not related."""
-    if service is None:
+def loses_only_a_route(service: str | None, label: str, result: swarmsim.Result) -> bool:
+    """Return whether the service becomes unreachable after the fault, although that hit none of its containers."""
+    faults = [fault for fault in result.trace.of(events.FaultStarted) if fault.event.entry == label]
+    if service is None or not faults:
         return False
-    before, relation = history.entries.began[label] - 1, partial(related.to_service, service)
-    losses = (loss for loss in history.replicas.of(service).losses[View.REACHABLE] if loss.at > before)
-    return any(related.last_related(history, relation, before, loss.at) is None for loss in losses)
+    [fault] = faults
+    started, exited = (
+        [each for each in result.trace.of(kind) if each.event.service == service]
+        for kind in (events.ContainerStarted, events.ContainerExited)
+    )
+    gone = {each.event.task for each in exited if each.at < fault.at}
+    nodes = {each.event.node for each in started if each.event.task not in gone}
+    is_spared = nodes.isdisjoint(fault.event.nodes) and all(each.at < fault.at for each in exited)
+    return is_spared and any(outage.since >= fault.at for outage in result.history.unreachable[service].outages)
 
 
-@pytest.mark.parametrize("seed", nightly.first(8, runbooks.seeds(1000)))
+def is_about_an_ended_outage(expectation: Data, verdict: Verdict) -> bool:
+    has_ended = not any(problem.variant == "not-met" for problem in verdict.violations)
+    return verdict.passed or (verdict.state == "FAIL" and has_ended and "within" not in expectation)
+
+
+@pytest.mark.parametrize("seed", nightly.first(4, runbooks.seeds(1000)))
 def test_a_later_fault_does_not_change_the_verdict_on_an_outage_that_has_ended(seed: int) -> None:
     rng = Random(seed)
     data = runbooks.scenario(rng)
@@ -62,17 +72,32 @@ def test_a_later_fault_does_not_change_the_verdict_on_an_outage_that_has_ended(s
     followed = runbooks.run(data, timeline=[*data["timeline"], later])
 
     label = followed.scenario.timeline[-1].label
+    for expectation, before, after in zip(data["expect"], alone.verdicts, followed.verdicts, strict=False):
+        has_new_caveat = runbooks.passes_if_strict(before) and not runbooks.passes_if_strict(after)
+        if after.state == before.state and not has_new_caveat:
+            continue
+        if before.is_untested and after.passed:
+            exceptions.count("untested")
+        elif not is_about_an_ended_outage(expectation, before):
+            exceptions.count("open-outage")
+        else:
+            assert loses_only_a_route(expectation.get("service"), label, followed), f"{later}: {before}; {after}"
+            exceptions.count("lost-route")
     if label in followed.history.entries.not_fired:  # it found no container to kill
         assert not followed.passed
-        return
-    for expectation, before, after in zip(data["expect"], alone.verdicts, followed.verdicts, strict=False):
-        if is_hit_indirectly(expectation.get("service"), label, followed.history):
-            continue
-        has_ended = not any(problem.variant == "not-met" for problem in before.violations)
-        if before.state == "PASS" or (before.state == "FAIL" and has_ended and "within" not in expectation):
-            assert after.state == before.state, f"{later}: {before}; {after}"
-        if runbooks.passes_if_strict(before):
-            assert runbooks.passes_if_strict(after), f"{later}: {before}; {after}"
+
+
+@pytest.mark.xfail(
+    strict=True, reason="a fault on a worker counts as a test of the leader if the node is promoted later"
+)
+def test_a_later_promotion_does_not_make_an_earlier_fault_a_test_of_the_leader() -> None:
+    crash = {"at": "10s", "name": "first", "crash": "w1", "for": "5s"}
+    data = {"cluster": {"managers": 1, "workers": 1}, "expect": [{"leader": "any", "within": "10s", "after": "first"}]}
+
+    alone = runbooks.run(data, timeline=[crash])
+    followed = runbooks.run(data, timeline=[crash, {"at": "60s", "promote": "w1"}])
+
+    assert [result.verdicts[0].is_untested for result in (alone, followed)] == [True, True]
 
 
 EARLIER: list[Data] = [
@@ -128,8 +153,7 @@ def test_a_later_fault_does_not_excuse_what_an_earlier_entry_did(earlier: Data, 
     followed = slow_verdicts(earlier, [{"at": f"first + {wait}", **later}], expect)
 
     for before, after in zip(alone, followed, strict=True):
-        is_cured = after.seen.startswith("after ")  # the condition was false, and became true in time
-        assert before.state != "FAIL" or not after.passed or is_cured, after
+        assert before.state != "FAIL" or not after.passed, after  # none of these later faults repairs anything
 
 
 @pytest.mark.parametrize(

@@ -15,7 +15,7 @@ import pytest
 import swarmsim
 from swarmsim.analysis.report.failures import find_failures
 from swarmsim.errors import ScenarioError
-from tests.support import nightly
+from tests.support import exceptions, nightly
 from . import runbooks
 from .failures import TWISTS, twisted_scenario
 from .runbooks import Data
@@ -64,16 +64,27 @@ def names_in(pattern: str, sentence: str) -> list[str]:
 
 
 def not_passed(result: swarmsim.Result) -> set[str]:
-    return {verdict.name for verdict in result.as_if_tested().failures}
+    return {verdict.name for verdict in result.failures}
+
+
+def untested(result: swarmsim.Result) -> set[str]:
+    return {verdict.name for verdict in result.untested}
+
+
+def passes_except_for(stated: set[str], result: swarmsim.Result) -> bool:
+    if untested(result):  # a cause does not mention these
+        exceptions.count("untested")
+    return not_passed(result) - untested(result) == stated
 
 
 def untrue_claims(file: File, verdict: str, sentence: str, lines: list[int]) -> Iterator[str]:
     if seed := re.search(r"passes with seed (\d+)", sentence):
-        if not_passed(file.run({}, int(seed[1]))) != set(names_in(f"because of {NAMES}", sentence)):
+        if not passes_except_for(set(names_in(f"because of {NAMES}", sentence)), file.run({}, int(seed[1]))):
             yield "another result with that seed"
     elif "does not make it pass" in sentence:
         for line in file.entries.keys() - set(lines):  # the quoted entries are those that the expectation is about
-            if (result := _run_if_it_loads(file, {line: ""})) and verdict not in not_passed(result):
+            result = _run_if_it_loads(file, {line: ""})
+            if result is not None and verdict not in not_passed(result) - untested(result):
                 yield f"it passes without line {line}"
     elif "it passes without" in sentence:
         stated = set(names_in(f"{NAMES} would (?:fail|not pass)", sentence))
@@ -81,7 +92,7 @@ def untrue_claims(file: File, verdict: str, sentence: str, lines: list[int]) -> 
             result = _run_if_it_loads(file, file.edits(sentence) | dict.fromkeys(chosen, ""))
             if (result is None) != ("the file would not load" in sentence):
                 yield f"without {chosen}, whether the file loads is misstated"
-            elif result and not_passed(result) != stated:
+            elif result is not None and not passes_except_for(stated, result):
                 yield f"without {chosen}, these do not pass: {not_passed(result)}"
 
 

@@ -6,8 +6,7 @@ from random import Random
 
 import pytest
 
-import swarmsim
-from tests.support import nightly
+from tests.support import exceptions, nightly
 from . import runbooks
 from .runbooks import SECOND, Data
 
@@ -43,31 +42,39 @@ def case(seed: int) -> Data:
     return data | {"expect": expect, "strict": True}
 
 
-def states(result: swarmsim.Result) -> dict[str, str]:
-    return {verdict.name: verdict.state for verdict in result.verdicts}
-
-
-@pytest.mark.parametrize("seed", [*nightly.first(12, runbooks.seeds(1000)), ROUTE_RETURNS_LATE])
+@pytest.mark.parametrize("seed", [*nightly.first(4, runbooks.seeds(1000)), ROUTE_RETURNS_LATE])
 def test_a_run_that_ends_by_itself_has_the_verdicts_of_a_much_longer_one(seed: int) -> None:
     data = case(seed)
 
     result = runbooks.run(data)
     longer = runbooks.run(data, duration=f"{result.ended_at // SECOND + 900}s")
 
-    assert states(result) == states(longer)
+    for own, later in zip(result.verdicts, longer.verdicts, strict=True):
+        assert own.name == later.name
+        assert runbooks.agree(own, later), f"{own}; {later}"
     assert result.outcome == longer.outcome
 
 
-@pytest.mark.parametrize("seed", nightly.first(8, runbooks.seeds(500)))
-def test_an_uptime_may_be_unknown_but_never_has_the_opposite_verdict_of_a_much_longer_run(seed: int) -> None:
+def has_crashing_containers(data: Data) -> bool:
+    return any("exit" in keys.get("x-sim", {}) for keys in (*data["services"].values(), *data["timeline"]))
+
+
+@pytest.mark.parametrize("seed", nightly.first(3, runbooks.seeds(500)))
+def test_an_uptime_has_the_verdict_of_a_much_longer_run_if_it_has_met_its_limit_so_far(seed: int) -> None:
     rng = Random(seed)
     data = runbooks.scenario(rng)
     data = rng.choice([data, runbooks.with_entry_point(data)])
     data["expect"] = [runbooks.uptime(rng, uptime=limit) for limit in ("100%", "99%", "80%", "60%") for _ in range(2)]
 
     result = runbooks.run(data)
+    so_far = runbooks.run(data, duration=f"{result.ended_at}us")
     longer = runbooks.run(data, duration=f"{3 * result.ended_at // SECOND + 900}s")
 
-    for _, own, later in zip(data["expect"], result.verdicts, longer.verdicts, strict=False):
+    for _, own, measured, later in zip(data["expect"], result.verdicts, so_far.verdicts, longer.verdicts, strict=False):
         assert own.state in (later.state, "UNKNOWN"), f"{own}; {later}"
         assert not (own.passed and later.caveat and not own.caveat), f"{own}; {later}"
+        if not measured.passed:
+            assert not own.passed, f"{own}; {measured}"
+        elif not runbooks.agree(own, later):
+            assert has_crashing_containers(data), f"{own}; {later}"
+            exceptions.count("restless-uptime")

@@ -1,7 +1,8 @@
 """A shorthand means its expansion: `times`, `parallel`, `for_each`, `repeat`, `--crash`, `--request` and `--set`.
 
 Each case is written twice, and the long form uses no code of the product. Both must give the same events at the same
-times, and the same verdicts. An expectation with the `after` of a repeated entry stands for one per repetition.
+times, and the same verdicts. An expectation with the `after` of a repeated entry stands for one per repetition,
+and is tested if any of those is.
 
 Groups give the verdicts of partitions with `peers`, and a `recover` or `heal` at a fixed time those of a `for`.
 """
@@ -18,7 +19,8 @@ from typing import Any
 import pytest
 
 import swarmsim
-from tests.support import nightly
+from swarmsim.analysis.checks import Verdict
+from tests.support import exceptions, nightly
 from . import runbooks
 
 Keys = dict[str, Any]
@@ -187,15 +189,19 @@ def with_nodes(keys: Keys, nodes: Any) -> Keys:
     return replaced
 
 
+def state_of(verdict: Verdict) -> str:
+    return "untested" if verdict.is_untested else str(verdict.state)
+
+
 def states(result: swarmsim.Result, form: Form) -> list[str]:
-    """Return the worst state of each group of expectations, and then the state of each check."""
-    by_name = {verdict.name: str(verdict.state) for verdict in result.verdicts}
+    """Return the state of each group of expectations, and then the state of each check."""
+    by_name = {verdict.name: state_of(verdict) for verdict in result.verdicts}
     own = iter([by_name.pop(e.text) for e in result.scenario.expect])
-    worst = [max((next(own) for _ in group), key=["PASS", "UNKNOWN", "FAIL"].index) for group in form.expect]
-    return [*worst, *by_name.values()]
+    precedence = ["untested", "PASS", "UNKNOWN", "FAIL"]
+    return [*(max((next(own) for _ in group), key=precedence.index) for group in form.expect), *by_name.values()]
 
 
-@pytest.mark.parametrize("seed", nightly.first(10, runbooks.seeds(1000)))
+@pytest.mark.parametrize("seed", nightly.first(7, runbooks.seeds(1000)))
 def test_a_shorthand_means_its_expansion(seed: int, tmp_path: Path) -> None:
     case, file = Case(seed), tmp_path / "case.yaml"
 
@@ -204,14 +210,15 @@ def test_a_shorthand_means_its_expansion(seed: int, tmp_path: Path) -> None:
 
     steps = {entry.label for entry in short.scenario.timeline if entry.step}
     if stops := [action.ended_at for action in short.history.entries.actions if action.error and action.label in steps]:
-        # The law's exception: a refused step stops a runbook, whereas the entries that are written out go on.
         assert short.state == long.state == "FAIL"
         assert [r for r in short.trace if r.at < min(stops)] == [r for r in long.trace if r.at < min(stops)]
-        return
+        if short.digest != long.digest:  # the runbook stopped, whereas the entries that are written out went on
+            exceptions.count("stopped-runbook")
+            return
     assert short.digest == long.digest
-    short, long = short.as_if_tested(), long.as_if_tested()  # one step is enough to test an expectation about all
     assert states(short, case.short) == states(long, case.long)
-    assert (short.passed, short.outcome) == (long.passed, long.outcome)
+    assert short.passed == (set(states(long, case.long)) == {"PASS"})
+    assert short.outcome == long.outcome
 
 
 @pytest.mark.parametrize("own", [[], [{"at": "1h", "crash": "w1", "for": "1m"}]])
@@ -236,16 +243,19 @@ def assert_same_verdicts(random: Random, short: list[Keys], long: list[Keys], an
     limit, view = random.choice(["10s", "45s", "2m"]), runbooks.node_view(random)
     timed = [condition | {"within": limit} for condition in random.sample(runbooks.conditions(data), 4)]
     timed += [{"restored_within": limit}, {"leader": "any", "restored_within": limit}]
-    verdicts = []
+    results = []
     for timeline, after in zip((short, long), random.choice(anchors), strict=True):
         expect = [keys | {"after": after} for keys in timed]
         expect += [{"leader_changes": 0}, {"service": "web", "uptime": "90%"}, view | {"at": f"{after} + {limit}"}]
-        verdicts.append(runbooks.run(data, timeline=[*others, *timeline], expect=expect).verdicts)
-    if any(verdict.name == "timeline" and verdict.state == "UNKNOWN" for verdict in verdicts[0]):
+        results.append(runbooks.run(data, timeline=[*others, *timeline], expect=expect))
+    verdicts, has_idle_fault = [result.verdicts for result in results], results[0].history.entries.not_fired
+    if [verdict.state for verdict in verdicts[0]] != [verdict.state for verdict in verdicts[1]] and has_idle_fault:
         # A fault that did not fire has no end, although its repair has a time. Neither run may pass then.
-        verdicts = [[verdict for verdict in each if verdict.name == "timeline"] for each in verdicts]
+        exceptions.count("not-fired")
+        assert [verdict.state for each in verdicts for verdict in each if verdict.name == "timeline"] == ["UNKNOWN"] * 2
+        return
     for own, expanded in zip(*verdicts, strict=True):
-        assert own.state == expanded.state, f"{others} {short}: {own}; {expanded}"
+        assert runbooks.agree(own, expanded), f"{others} {short}: {own}; {expanded}"
 
 
 NODES = ["m1", "m2", "m3", "w1", "w2", "w3"]

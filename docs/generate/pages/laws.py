@@ -16,11 +16,13 @@ The laws are about final verdicts. Each exception has a name, under which the te
 LAWS = """\
 ## 1. A looser expectation passes if a tighter one does
 
-An expectation is looser if it has a longer limit or a wider range. There are two exceptions, both for a `within` or
-`reached_within` whose condition [already held](../checks.md#expectations-that-prove-nothing) before `after`:
+An expectation is looser if it has a longer limit or a wider range. Besides `untested`, there are two exceptions, both
+for a `within` or `reached_within` whose condition [already held](../checks.md#expectations-that-prove-nothing) before
+`after`:
 
-- **A wider range may never become false**, so it shows no recovery. After one node crashes, `running: 3` with
-  `reached_within: 30s` passes. `running: 1..` is UNKNOWN, because it was true all along.
+- **A wider range may never become false** (`never-false`), so it shows no recovery. After one node crashes,
+  `running: 3` with `reached_within: 30s` passes. `running: 1..` is UNKNOWN, because it was true all along. With
+  `nothing_happens`, as in the tests, this exception does not apply.
 - **A longer limit may include a late effect of the same fault** (`late-effect`). Suppose that the only manager is
   frozen for 30 s, and that `web` loses a replica for a few seconds when the manager resumes. With `nothing_happens`,
   `running: 3` passes with `within: 20s`, because it held until the fault ended. With `within: 35s` it fails, because
