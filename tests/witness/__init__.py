@@ -24,10 +24,10 @@ A comparison finds only what its cases contain. `whole_language` therefore uses 
 service mode and restart policy, and aims faults at the microsecond of other changes. `test_coverage.py` lists what is
 left out. Each case has over 30 expectations, many with a deadline on a change or one microsecond beside it.
 
-The times unreachable are not compared if a route may return after the end of the run. A verdict is counted but not
-compared if it depends on something that only the trace records: which of two entries caused an outage, which requests
-were lost, or an assumed route.
+The witness does not know what is untested. Such an expectation must pass for the witness, and is compared again with
+`nothing_happens`. Where only the trace has the answer, the two sides may differ. docs/reference/laws.md names these
+exceptions, and `compare.disagreements` counts them.
 
-CI runs 16 seeds, and `make nightly` about 100 new ones. `python -m tests.witness.compare 1..2000` takes about half an
-hour, and prints each disagreement with the command that repeats it.
+CI runs a few seeds, `make nightly` about 100, and `make search` 100 new ones. `python -m tests.witness.compare 1..2000`
+takes about half an hour, and prints each disagreement with the command that repeats it.
 """

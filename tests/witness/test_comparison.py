@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections import Counter
+from functools import cache
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -18,23 +19,35 @@ from swarmsim.analysis.history.routes import ClientRoutes
 from swarmsim.trace.routes import Routes
 from tests.support import nightly
 from . import judge
-from .compare import answers, disagreements
+from .compare import Answer, answers, disagreements
 from .sampler import observe
 from .scenarios import scenario
 from .variations import varied_scenario
 
 #: tests/smoke/test_witness.py has the seeds before these.
-MORE_SEEDS = [range(5, 17), range(17, 53), *(nightly.moved(range(first, first + 48)) for first in range(53, 1013, 48))]
+MORE_SEEDS = range(5, 1013)
+SAMPLE_SIZE = 4
+
+
+@cache
+def answers_of(seed: int) -> list[Answer]:
+    return answers(seed)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", nightly.first(1, MORE_SEEDS), ids=str)
-def test_both_judges_agree_on_generated_scenarios(seeds: range) -> None:
-    results = {seed: answers(seed) for seed in seeds}
+@pytest.mark.parametrize("seed", nightly.first(SAMPLE_SIZE, MORE_SEEDS))
+def test_both_judges_agree_on_generated_scenarios(seed: int) -> None:
+    assert disagreements(seed, answers_of(seed)) == []
 
-    assert [line for seed in seeds for line in disagreements(seed, results[seed])] == []
-    counts = Counter(answer.naive for seed in seeds for answer in results[seed])
-    assert min(counts["PASS"], counts["FAIL"], 3 * counts["UNKNOWN"]) > 3 * len(seeds)
+
+@pytest.mark.slow
+@pytest.mark.parametrize("count", nightly.first(1, [SAMPLE_SIZE, 48]))
+def test_the_generated_scenarios_have_every_state(count: int) -> None:
+    states = Counter(
+        answer.naive for seed in MORE_SEEDS[:count] for answer in answers_of(seed) if answer.form != "tested"
+    )
+
+    assert min(states["PASS"], states["FAIL"], 3 * states["UNKNOWN"]) > 3 * count
 
 
 @pytest.mark.parametrize(

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from functools import cache
 from random import Random
 
 import pytest
 
 import swarmsim
 from swarmsim.analysis.history.metrics import METRICS
-from tests.support import nightly
+from tests.support import exceptions, nightly
 from .compare import case
 from .judge import duration, time_of
 from .sampler import observe
@@ -33,25 +34,35 @@ def turned_into_pass(spec: Keys, before: swarmsim.Result, after: swarmsim.Result
     return [expect for expect, old, new in states if (old.state, new.state) == ("FAIL", "PASS")]
 
 
+@cache
+def with_unrelated_entries(seed: int) -> list[tuple[Keys, list[Keys], bool]]:
+    """Add each entry. Return it with the expectations that it makes pass, and whether the samples stay the same."""
+    spec = {"stop_at": "90s"} | case(seed, scenario)
+    before, seen = observe(spec)
+    effects = []
+    for keys in UNRELATED:
+        # An entry just before a change is the most likely to be mistaken for its cause.
+        time = Random(f"{seed} {keys}").choice(seen.times[1:]) - 1
+        entry = {"at": f"{time}us", **keys, "name": "unrelated"}
+        after, seen_after = observe(spec | {"timeline": [*spec["timeline"], entry]})
+        is_same = (seen.times, seen.samples) == (seen_after.times, seen_after.samples)
+        effects.append((entry, turned_into_pass(spec, before, after), is_same))
+    return effects
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", nightly.first(3, range(1, 24)))
+def test_an_unrelated_entry_never_turns_fail_into_pass(seed: int) -> None:
+    for entry, passing, is_same in with_unrelated_entries(seed):
+        if passing:
+            assert not is_same, f"{entry}: {passing}"
+            exceptions.count("shifted-timing")
+
+
 @pytest.mark.slow
 @seeded
-def test_an_unrelated_entry_never_turns_fail_into_pass(seeds: range) -> None:
-    """A command can shift the random latencies of later messages. Runs in which that happens are not compared."""
-    compared = 0
-    for seed in seeds:
-        spec = {"stop_at": "90s"} | case(seed, scenario)
-        before, seen = observe(spec)
-        for entry in UNRELATED:
-            # An entry just before a change is the most likely to be mistaken for its cause.
-            time = Random(f"{seed} {entry}").choice(seen.times[1:]) - 1
-            timeline = [*spec["timeline"], {"at": f"{time}us", **entry, "name": "unrelated"}]
-
-            after, seen_after = observe(spec | {"timeline": timeline})
-
-            if (seen.times, seen.samples) == (seen_after.times, seen_after.samples):
-                compared += 1
-                assert turned_into_pass(spec, before, after) == [], f"seed {seed} with {timeline[-1]}"
-    assert compared >= len(seeds)
+def test_many_unrelated_entries_shift_nothing(seeds: range) -> None:
+    assert sum(is_same for seed in seeds for *_, is_same in with_unrelated_entries(seed)) >= len(seeds)
 
 
 @seeded

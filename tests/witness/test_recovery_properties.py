@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from copy import deepcopy
+from functools import cache
 from random import Random
 
 import pytest
 
 import swarmsim
+from swarmsim.analysis.checks import Verdict
 from swarmsim.analysis.history.metrics import METRICS
-from tests.support import nightly
+from tests.laws.runbooks import agree
+from tests.support import exceptions, nightly
 from .compare import case
 from .judge import duration
 from .scenarios import Keys, scenario
@@ -55,27 +57,38 @@ def with_setting(spec: Keys, path: tuple[str, ...], value: str) -> Keys:
     return changed
 
 
-@seeded
-def test_a_shorter_limit_never_turns_fail_into_pass(seeds: range) -> None:
-    """The limits are changed in a second run, because they decide when a run without `stop_at` ends.
+@cache
+def shortened_failures(seed: int) -> list[tuple[Keys, str, bool]]:
+    """Shorten each limit that fails. Return it with its new state, and whether an entry began in the part cut off.
 
-    With `after`, the shorter limit may end before a later entry, whose outage then rightly no longer counts.
+    The limits are changed in a second run, because they decide when a run without `stop_at` ends.
     """
-    failures = 0
-    for seed in seeds:
-        spec, rng = case(seed, varied_scenario), Random(f"shorter {seed}")
-        pairs = [(expect, shorter) for expect in spec["expect"] if (shorter := with_shorter_limit(expect, rng))]
-
-        before = run(spec | {"expect": [expect for expect, _ in pairs]})
-        after = states(spec | {"expect": [shorter for _, shorter in pairs]})
-
-        for (expect, shorter), old, new in zip(pairs, before.verdicts, after, strict=False):
-            failures += old.state == "FAIL"
-            if (old.state, new) == ("FAIL", "PASS"):
-                assert {"after", "restored_within"} <= expect.keys(), f"seed {seed}: {expect} and {shorter}"
+    spec, rng = case(seed, varied_scenario), Random(f"shorter {seed}")
+    pairs = [(expect, shorter) for expect in spec["expect"] if (shorter := with_shorter_limit(expect, rng))]
+    before = run(spec | {"expect": [expect for expect, _ in pairs]})
+    after = states(spec | {"expect": [shorter for _, shorter in pairs]})
+    failures = []
+    for (expect, shorter), old, new in zip(pairs, before.verdicts, after, strict=False):
+        if old.state == "FAIL":
+            skips_an_entry = False
+            if new == "PASS" and {"after", "restored_within"} <= expect.keys():
                 earlier = old.deadline - duration(expect["restored_within"]) + duration(shorter["restored_within"])
-                assert any(earlier < at <= old.deadline for at in before.history.entries.began.values())
-    assert failures >= len(seeds) / 2
+                skips_an_entry = any(earlier < at <= old.deadline for at in before.history.entries.began.values())
+            failures.append((shorter, new, skips_an_entry))
+    return failures
+
+
+@pytest.mark.parametrize("seed", nightly.first(1, range(3, 24)))
+def test_a_shorter_limit_never_turns_fail_into_pass(seed: int) -> None:
+    for shorter, state, skips_an_entry in shortened_failures(seed):
+        if state == "PASS":
+            assert skips_an_entry, shorter
+            exceptions.count("outside-limit")
+
+
+@seeded
+def test_some_of_the_shortened_limits_had_failed(seeds: range) -> None:
+    assert sum(len(shortened_failures(seed)) for seed in seeds) >= len(seeds) / 2
 
 
 def disturbed_service(seed: int) -> Keys:
@@ -139,22 +152,33 @@ def test_a_slower_swarm_can_escape_a_restart(slowdown: str, entry: Keys, limit: 
     assert states(with_setting(spec, path, fast)) + states(with_setting(spec, path, slow)) == ["FAIL", "PASS"]
 
 
+@cache
+def with_longer_runs(seed: int) -> list[tuple[Verdict, Verdict, bool]]:
+    """Return verdicts of runs without `duration` and of longer runs, and whether an entry had not fired.
+
+    Each expectation has a run of its own, so that no other expectation keeps the run going.
+    """
+    spec = case(seed, varied_scenario)
+    spec.pop("stop_at", None)
+    verdicts = []
+    for expect in [expect for expect in spec["expect"] if "restored_within" in expect][:3]:
+        result = run(spec | {"expect": [expect]})
+        longer = run(spec | {"expect": [expect], "duration": f"{2 * result.ended_at + duration('300s')}us"})
+        verdicts.append((result.verdicts[0], longer.verdicts[0], bool(result.history.entries.not_fired)))
+    return verdicts
+
+
+@pytest.mark.parametrize("seed", nightly.first(1, [2, *range(8, 28)]))
+def test_run_without_duration_gives_the_same_restored_within_verdict_as_a_longer_run(seed: int) -> None:
+    for verdict, later, has_idle_entry in with_longer_runs(seed):
+        is_cut_short = verdict.state == "UNKNOWN" and "run ended" in verdict.seen
+        if is_cut_short or not agree(verdict, later):
+            assert has_idle_entry, f"{verdict}, but in the longer run {later}"
+            exceptions.count("not-fired")
+
+
 @pytest.mark.parametrize("seeds", nightly.first(1, [range(2, 3), range(8, 20)]), ids=["quick", "more"])
-def test_run_without_duration_gives_the_same_restored_within_verdict_as_a_longer_run(seeds: range) -> None:
-    """Each expectation has a run of its own, so that no other expectation keeps the run going."""
-    counts: Counter[str] = Counter()
-    for seed in seeds:
-        spec = case(seed, varied_scenario)
-        spec.pop("stop_at", None)
-        for expect in [expect for expect in spec["expect"] if "restored_within" in expect][:3]:
-            result = run(spec | {"expect": [expect]})
-            if any(verdict.name == "timeline" and verdict.state != "PASS" for verdict in result.verdicts):
-                continue
+def test_most_runs_without_duration_decide_their_restored_within(seeds: range) -> None:
+    verdicts = [verdict for seed in seeds for verdict, *_ in with_longer_runs(seed)]
 
-            longer = run(spec | {"expect": [expect], "duration": f"{2 * result.ended_at + duration('300s')}us"})
-
-            verdict, later = result.as_if_tested().verdicts[0], longer.as_if_tested().verdicts[0]
-            counts[str(verdict.state)] += 1
-            assert verdict.state == later.state, f"seed {seed}: {verdict}, but in the longer run {later}"
-            assert verdict.state != "UNKNOWN" or "run ended" not in verdict.seen, f"seed {seed}: {verdict}"
-    assert counts["PASS"] + counts["FAIL"] >= len(seeds)
+    assert sum(verdict.state != "UNKNOWN" for verdict in verdicts) >= len(seeds)

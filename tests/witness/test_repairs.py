@@ -7,7 +7,7 @@ from random import Random
 import pytest
 
 from tests.support import nightly
-from .compare import answers, answers_about
+from .compare import answers, answers_about, disagreements
 from .repairs import HOST_VERBS
 from .sampler import observe
 from .scenarios import Keys, scenario
@@ -31,7 +31,7 @@ def repaired_scenario(seed: int) -> Keys:
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", nightly.first(4, range(1, 101)))
 def test_both_judges_agree_on_groups_and_repairs(seed: int) -> None:
-    assert [answer for answer in answers(seed, repaired_scenario) if answer.product != answer.naive] == []
+    assert disagreements(seed, answers(seed, repaired_scenario)) == []
 
 
 def test_a_later_partition_does_not_excuse_a_route_that_an_earlier_freeze_deleted() -> None:

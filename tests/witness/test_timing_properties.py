@@ -8,7 +8,7 @@ import pytest
 
 import swarmsim
 from tests.support import nightly
-from .compare import answers_about, case, disagreements
+from .compare import answers_about, case, decidable, disagreements
 from .sampler import observe
 from .scenarios import Keys
 
@@ -59,6 +59,7 @@ def test_moving_a_fault_by_a_millisecond_changes_the_witness_and_swarmsim_alike(
 
         later, seen = observe(spec)
 
-        assert disagreements(seed, answers_about(spec, later, seen)) == []
+        fewer = decidable(spec, seen)
+        assert disagreements(seed, answers_about(fewer, *observe(fewer))) == []
         changed += [verdict.state for verdict in result.verdicts] != [verdict.state for verdict in later.verdicts]
     assert changed >= len(seeds) / 10
