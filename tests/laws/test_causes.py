@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Sequence
-from functools import cache
-from itertools import islice
+from functools import cache, cached_property
+from itertools import count, islice
 from typing import NamedTuple
 
 import pytest
@@ -17,7 +17,7 @@ import swarmsim
 from swarmsim.analysis.report.failures import find_failures
 from tests.support import exceptions, nightly
 from . import runbooks
-from .failures import failing_scenario, verbs_of
+from .failures import RECIPES, failing_scenario, verbs_of
 from .runbooks import Data
 
 CASES = runbooks.seeds(300)
@@ -56,9 +56,11 @@ class Case:
         self.data, self.seed = data, data["seed"]
         self.entries: dict[str, Data] = {entry["name"]: entry for entry in data["timeline"]}
         self._runs: dict[str, Run] = {}
-        result = runbooks.run(data)
-        self.expectation = result.verdicts[0].name
-        self.statements = list(statements(result, data["timeline"]))
+        self.expectation = swarmsim.Scenario(**data).expect[0].text
+
+    @cached_property
+    def statements(self) -> list[Statement]:
+        return list(statements(runbooks.run(self.data), self.data["timeline"]))
 
     def __repr__(self) -> str:
         return f"{self.data}: {self.statements}"
@@ -145,6 +147,14 @@ class Case:
             return False  # only the end of the run counts
         return self.run(stop_at=f"{began - 1}us").states[self.expectation] == "FAIL"
 
+    def breaks_twice(self) -> bool:
+        """Return whether the late entries alone break an expectation about a period."""
+        if not self.data["expect"][0].keys() & {"from", "lost"}:
+            return False
+        names = [name for name in self.entries if name != "client" and not self.is_premise([name])]
+        early = [name for name in names if not self.is_late(name)]
+        return 0 < len(early) < len(names) and self.state_without(self.expectation, early, self.seed) == "FAIL"
+
 
 def anchor_of(entry: Data) -> str:
     return re.split(r"[. ]", entry["at"])[0]
@@ -170,7 +180,9 @@ def named_in(sentences: Sequence[str], timeline: list[Data]) -> list[str]:
 
 @cache
 def case_of(number: int) -> Case:
-    return Case(failing_scenario(number))
+    """A condition that breaks twice needs an exception, so only every fourth round of the recipes may have one."""
+    cases = (Case(failing_scenario(other)) for other in count(number, 10_000 * len(RECIPES)))
+    return next(case for case in cases if number // len(RECIPES) % 4 == 0 or not case.breaks_twice())
 
 
 @pytest.mark.parametrize("number", NUMBERS)
@@ -183,9 +195,9 @@ def test_every_sole_culprit_is_named(number: int) -> None:
             assert [culprit] in alternatives, f"`{verdict}` passes without {culprit}: {case}"
 
 
-@pytest.mark.parametrize("count", [SAMPLE_SIZE, nightly.drawn(len(CASES))])
-def test_98_percent_of_the_stated_removals_hold_with_further_seeds(count: int) -> None:
-    numbers = nightly.evenly_spaced(count, CASES) if count == SAMPLE_SIZE else nightly.moved(CASES)
+@pytest.mark.parametrize("size", [SAMPLE_SIZE, nightly.drawn(len(CASES))])
+def test_98_percent_of_the_stated_removals_hold_with_further_seeds(size: int) -> None:
+    numbers = nightly.evenly_spaced(size, CASES) if size == SAMPLE_SIZE else nightly.moved(CASES)
     removals = [
         (number, statement.verdict, names)
         for number in numbers
@@ -197,7 +209,7 @@ def test_98_percent_of_the_stated_removals_hold_with_further_seeds(count: int) -
         (number, verdict, names) for number, verdict, names in removals if not case_of(number).holds(verdict, names)
     ]
 
-    assert len(removals) >= count / 2
+    assert len(removals) >= size / 2
     assert len(wrong) <= 0.02 * len(removals), wrong
 
 

@@ -122,7 +122,7 @@ class Case:
             ready = {"node": "each", "reachability": "reachable"}
         retry = self.random.choice([{}, {"retry": "10s"}, {"retry": "2m"}])
         first = self.random.choice(
-            [{"drain": "each", **retry}, {"pause": "each"}, {"kill": "one of web"}, self.fault("each")]
+            [{"drain": "each", **retry}, {"pause": "each", **retry}, {"kill": "one of web"}, self.fault("each")]
         )
         before = self.random.choice([{}, {"wait": "5s"}, {"wait": "1s..4s"}, {"when": empty}])
         after = self.random.choice([{}, {"wait": "5s"}, {"when": ready}, {"when": ready, "wait": "1s..3s"}])

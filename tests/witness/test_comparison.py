@@ -53,11 +53,10 @@ def test_the_generated_scenarios_have_every_state(count: int) -> None:
 @pytest.mark.parametrize(
     "seed",
     [
-        *(10026, 10075, 10556, 11001, 11703, 11851, 13202, 13331, 14035, 22083, 22181, 23681, 23947, 24023),
-        *(30021, 30137, 30565, 31299, 987, 77, 259, 329, 740, 812, 58, 896, 813, 984, 20824240),
+        *(10075, 10556, 11001, 11703, 11851, 13202, 13331, 14035, 22083, 22181, 23681, 23947, 24023),
+        *(30021, 30137, 30565, 31299, 77, 259, 329, 740, 812, 58, 896, 813, 984, 20824240),
     ],
     ids=[
-        "a node returns without a route",
         "a restart goes unnoticed by gossip",
         "two faults disturb all clients at once",
         "a needed service exits by itself after a command",
@@ -75,7 +74,6 @@ def test_the_generated_scenarios_have_every_state(count: int) -> None:
         "a fault begins while a node is away",
         "a crash ends a freeze",
         "containers start only after their service was removed",
-        "only the second repetition leaves a replica unreachable",
         "a crash comes in the microsecond of an earlier entry's write",
         "a container exits by itself during the outage of a later entry",
         "a loss affects all nodes",
@@ -91,6 +89,18 @@ def test_the_generated_scenarios_have_every_state(count: int) -> None:
 @pytest.mark.slow
 def test_both_judges_agree_on_a_rare_case_of_the_whole_language(seed: int) -> None:
     assert disagreements(seed, answers(seed)) == []
+
+
+@pytest.mark.parametrize(
+    "seed",
+    [10026, 987],
+    ids=["a node returns without a route", "only the second repetition leaves a replica unreachable"],
+)
+def test_both_judges_agree_on_a_rare_case_in_which_a_global_service_lacks_a_node(seed: int) -> None:
+    results = answers(seed)
+
+    assert disagreements(seed, results) == []
+    assert {answer.exception for answer in results if answer.product != answer.naive} == {"missing-node"}
 
 
 def test_a_needed_service_that_starts_in_the_same_microsecond_causes_no_outage() -> None:
