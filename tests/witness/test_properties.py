@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from functools import cache
+from collections.abc import Iterator
 from random import Random
 
 import pytest
 
 import swarmsim
 from swarmsim.analysis.history.metrics import METRICS
-from tests.support import exceptions, nightly
+from tests.support import nightly
 from .compare import case
 from .judge import duration, time_of
 from .sampler import observe
+from .samples import Observed
 from .scenarios import Keys, scenario
 
 seeded = pytest.mark.parametrize("seeds", nightly.first(1, [range(1, 4), range(4, 24)]), ids=["quick", "more"])
@@ -34,35 +35,28 @@ def turned_into_pass(spec: Keys, before: swarmsim.Result, after: swarmsim.Result
     return [expect for expect, old, new in states if (old.state, new.state) == ("FAIL", "PASS")]
 
 
-@cache
-def with_unrelated_entries(seed: int) -> list[tuple[Keys, list[Keys], bool]]:
-    """Add each entry. Return it with the expectations that it makes pass, and whether the samples stay the same."""
-    spec = {"stop_at": "90s"} | case(seed, scenario)
-    before, seen = observe(spec)
-    effects = []
+def with_unrelated_entries(spec: Keys, seen: Observed) -> Iterator[tuple[Keys, swarmsim.Result]]:
+    """Generate entries that leave the samples as they are. A command can shift the latencies of later messages."""
     for keys in UNRELATED:
         # An entry just before a change is the most likely to be mistaken for its cause.
-        time = Random(f"{seed} {keys}").choice(seen.times[1:]) - 1
+        time = Random(f"{spec['seed']} {keys}").choice(seen.times[1:]) - 1
         entry = {"at": f"{time}us", **keys, "name": "unrelated"}
         after, seen_after = observe(spec | {"timeline": [*spec["timeline"], entry]})
-        is_same = (seen.times, seen.samples) == (seen_after.times, seen_after.samples)
-        effects.append((entry, turned_into_pass(spec, before, after), is_same))
-    return effects
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", nightly.first(3, range(1, 24)))
-def test_an_unrelated_entry_never_turns_fail_into_pass(seed: int) -> None:
-    for entry, passing, is_same in with_unrelated_entries(seed):
-        if passing:
-            assert not is_same, f"{entry}: {passing}"
-            exceptions.count("shifted-timing")
+        if (seen.times, seen.samples) == (seen_after.times, seen_after.samples):
+            yield entry, after
 
 
 @pytest.mark.slow
 @seeded
-def test_many_unrelated_entries_shift_nothing(seeds: range) -> None:
-    assert sum(is_same for seed in seeds for *_, is_same in with_unrelated_entries(seed)) >= len(seeds)
+def test_an_unrelated_entry_never_turns_fail_into_pass(seeds: range) -> None:
+    compared = 0
+    for seed in seeds:
+        spec = {"stop_at": "90s"} | case(seed, scenario)
+        before, seen = observe(spec)
+        for entry, after in with_unrelated_entries(spec, seen):
+            compared += 1
+            assert turned_into_pass(spec, before, after) == [], f"seed {seed} with {entry}"
+    assert compared >= len(seeds)
 
 
 @seeded

@@ -107,10 +107,9 @@ passes only without both an early and a late entry (`broke-twice`).
 
 ## 9. A shorter limit or an unrelated entry does not turn FAIL into PASS
 
-- `outside-limit`: with `after`, a shorter `restored_within` may end before a later entry, whose outage then no longer
-  counts.
-- `shifted-timing`: even a command that disturbs nothing can shift the random latencies of later messages, and so change
-  what happens to the containers.
+Here, an entry is unrelated if no container, task or node changes differently because of it, not even by a microsecond.
+The exception is `outside-limit`: with `after`, a shorter `restored_within` may end before a later entry, whose outage
+then no longer counts.
 
 ## 10. A setting that the report names shortens the outage
 
