@@ -48,6 +48,7 @@ FILES = [
     "orchestration/roles/locked-manager-needs-current-key",
     "orchestration/scheduler/rejections-count-as-failures",
     "regressions/snapshot-arrives-during-a-write",
+    "limitations/task-status-overwritten",
     "everyday/behind-traefik",
     "everyday/registry-credentials",
     "everyday/needs-database",
