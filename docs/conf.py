@@ -1,7 +1,5 @@
 """Sphinx settings for `make docs`. The pages are plain Markdown, and docs/index.md gives the navigation."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

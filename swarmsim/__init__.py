@@ -23,8 +23,6 @@ Read `machine.py` first: it is the interface between `swarm/` and `world/`. docs
 names. They are imported on first use, so that `import swarmsim` is fast.
 """
 
-from __future__ import annotations
-
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 

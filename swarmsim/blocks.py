@@ -1,7 +1,5 @@
 """Lays out one problem as a compiler does: a headline, the lines of the file, and sentences that give the reason."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Describes a bug in swarmsim in one line. It imports no other swarmsim module, so it works even if they are broken."""
 
-from __future__ import annotations
-
 import os
 import traceback
 from collections.abc import Iterator

@@ -5,8 +5,6 @@ a result and not an exception; 2 for a user's mistake (`SwarmsimError`); and 3 f
 as a failed assertion, which is a bug in swarmsim.
 """
 
-from __future__ import annotations
-
 import inspect
 import os
 import sys

@@ -3,8 +3,6 @@
 All code that reads user input calls `note_input`, so that `cli/commands/output.py` can refuse to overwrite an input.
 """
 
-from __future__ import annotations
-
 import codecs
 import errno
 import itertools

@@ -1,7 +1,5 @@
 """Helps to build TCP servers that accept only local connections and reject requests from other websites."""
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Mapping
 

@@ -34,8 +34,6 @@ Errors are raised at the `yield`: `ApiError` (including `LeadershipLost`) by `up
 `persist`. To test a machine without a simulation, call its handlers with a `RecordingOutbox`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Generator, Mapping
 from enum import Enum
 from random import Random

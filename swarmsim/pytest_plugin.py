@@ -11,8 +11,6 @@ Scenarios are recognised by their top-level keys, so one with a misspelt key or 
 summary counts the outcomes, and the YAML files that were not collected; `-vv` lists those.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -4,8 +4,6 @@ A signal that the process ignores, as under `nohup`, stays ignored. Only the mai
 threads these functions do nothing.
 """
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress

@@ -4,8 +4,6 @@ Color marks the verdicts, errors and warnings, and the symbols of a timeline. It
 not.
 """
 
-from __future__ import annotations
-
 import codecs
 import io
 import os

@@ -1,7 +1,5 @@
 """Formats text for messages and reports: escaping, spelling suggestions, durations, lists of names, and tables."""
 
-from __future__ import annotations
-
 import difflib
 import re
 import shlex

@@ -5,8 +5,6 @@ Only in `make search` do the tests that `nightly.size` enlarges try new examples
 `pytest --rewrite` writes the current output into the golden files. Review the diff carefully afterwards.
 """
 
-from __future__ import annotations
-
 import gc
 import os
 import re

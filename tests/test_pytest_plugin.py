@@ -1,7 +1,5 @@
 """swarmsim's pytest plugin collects scenario files as tests if a project enables it."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -4,8 +4,6 @@ Each module in `pages/` has a function `page`, which yields the Markdown blocks 
 pages are committed, so that they can be read in the repository and are installed with the package.
 """
 
-from __future__ import annotations
-
 from importlib import import_module
 from pathlib import Path
 

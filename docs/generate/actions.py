@@ -1,7 +1,5 @@
 """Describes faults and steps, whose pages have the same layout."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Iterator
 
 from swarmsim.scenario.action import Topic

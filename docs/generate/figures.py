@@ -1,7 +1,5 @@
 """Renders measured figures. Measuring is slow, so they are read from data files beside the code that measures them."""
 
-from __future__ import annotations
-
 import tomllib
 from collections.abc import Iterator, Sequence
 from pathlib import Path

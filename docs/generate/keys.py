@@ -1,7 +1,5 @@
 """Describes the keys of a pydantic model as a table, with their values and defaults as users write them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container, Mapping, Sequence
 from types import UnionType
 from typing import Annotated, Any, NamedTuple, Union, get_args, get_origin

@@ -1,7 +1,5 @@
 """Turns docstrings and rows into Markdown."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Iterable, Sequence

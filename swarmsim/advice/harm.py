@@ -4,8 +4,6 @@ The caller says which containers the fix stops or starts, or has planned a deplo
 by the rules of `scenario/workload`, from which the findings of `plan` also come.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 

@@ -6,8 +6,6 @@ language (`api.values`), not Docker's: durations or ranges with units, exact to 
 The Engine API has no `x-sim` field, so the same settings can be given as labels, or for all services of an image.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from fnmatch import fnmatchcase
 from functools import partial

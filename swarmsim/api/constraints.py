@@ -5,8 +5,6 @@ Used by the control API (to validate), the scheduler, the global and job orchest
 test for outdated tasks, and the convergence check.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from collections.abc import Callable, Iterable, Mapping

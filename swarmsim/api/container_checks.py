@@ -3,8 +3,6 @@
 The managers accept a service that fails these checks, and each of its tasks is then rejected.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import posixpath
 from collections.abc import Iterator

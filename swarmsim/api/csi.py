@@ -5,7 +5,6 @@ leader makes the *controller* calls through the plugin on its own host, and the 
 *node* calls. A call fails if the driver does not respond within `RPC_TIMEOUT`. `sim.storage` simulates the drivers.
 """
 
-# No `from __future__ import annotations`: NamedTuple would compile each annotation, which slows the start.
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ Flags such as `docker service update --update-delay 0s` have the same effect. Do
 (scenario/compose/merge.py) ignores most such values, so they must be applied before that merge.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -3,7 +3,6 @@
 They follow `Controller` in SwarmKit's agent/exec/controller.go. `sim.engine` executes them, and simulates their timing.
 """
 
-# No `from __future__ import annotations`: NamedTuple would compile each annotation, which slows the start.
 from typing import NamedTuple
 
 from .health import Health

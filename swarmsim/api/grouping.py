@@ -3,8 +3,6 @@
 The groups are in the order of their first items, and each group keeps the order of its items.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 

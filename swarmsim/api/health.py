@@ -6,8 +6,6 @@ period. Here, a probe takes no time unless the container hangs. It then waits fo
 next interval starts after that.
 """
 
-from __future__ import annotations
-
 from enum import Enum
 from typing import NamedTuple
 

@@ -6,8 +6,6 @@ periods are generated as in SwarmKit's manager/dispatcher/period.go. If the resp
 period, or the node's removal), the dispatcher first wakes the agent.
 """
 
-from __future__ import annotations
-
 from random import Random
 from typing import NamedTuple, Protocol
 

@@ -1,7 +1,5 @@
 """Generates ids in SwarmKit's format, which is 25 characters in base 36 (identity/randomid.go)."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterable
 from functools import lru_cache

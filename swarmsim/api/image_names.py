@@ -4,8 +4,6 @@ The name is shortened to its familiar form (`docker.io/library/nginx` becomes `n
 is neither a tag nor a digest.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 

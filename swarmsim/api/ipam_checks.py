@@ -1,7 +1,5 @@
 """Validates the address pools of a new network as the daemon does (moby api/types/network/ipam.go `ValidateIPAM`)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from ipaddress import IPv4Interface, IPv6Interface, ip_address, ip_interface
 from typing import Any

@@ -3,8 +3,6 @@
 `json` accepts far deeper values than the recursive functions that later copy, check or print them.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

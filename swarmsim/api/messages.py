@@ -4,7 +4,6 @@ A request gets a response (`machine.Call`); all other messages are one-way. Raft
 `raft.messages` and travel inside a `RaftEnvelope`. Gossip's messages are in `gossip.messages`.
 """
 
-# No `from __future__ import annotations`: NamedTuple would compile each annotation, which slows the start.
 from typing import Any, NamedTuple
 
 from .csi import VolumeAssignment

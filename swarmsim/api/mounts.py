@@ -1,7 +1,5 @@
 """Finds the data that a container can write, and decides whether it is local to a node or on shared storage."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

@@ -6,7 +6,6 @@ that nothing modifies them.) An object's `version` is the Raft index at the star
 `created_at` and `updated_at` are the leader's simulated time in microseconds.
 """
 
-# No `from __future__ import annotations`: dataclass would parse each annotation, which slows the start.
 from collections.abc import Mapping
 from dataclasses import field
 from typing import Any, NamedTuple, Self

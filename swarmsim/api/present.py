@@ -4,8 +4,6 @@
 `runner.starting_state` lets a simulation begin in it (docs/why.md#start-a-simulation-there).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import field, replace
 from enum import StrEnum

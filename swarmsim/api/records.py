@@ -4,8 +4,6 @@ The standard decorator compiles source text for each method that it adds. This o
 `frozen` and `slots` to it, and adds an equivalent `__repr__`, `__eq__` and `__hash__` that need no compiling.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """Splits the spec of a service or node into single values, so that two specs can be compared value by value."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import fields, is_dataclass
 from typing import Any

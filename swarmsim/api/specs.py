@@ -6,7 +6,6 @@ treats differently from the default value. `unsimulated` holds the parts of an E
 here (see `docker_json.unsimulated`).
 """
 
-# No `from __future__ import annotations`: dataclass would parse each annotation, which slows the start.
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import field, replace

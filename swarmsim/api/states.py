@@ -4,8 +4,6 @@ SwarmKit compares task states numerically, so their order matters. REMOVE (800) 
 only ever a desired state.
 """
 
-from __future__ import annotations
-
 from enum import IntEnum
 
 

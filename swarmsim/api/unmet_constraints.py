@@ -1,7 +1,5 @@
 """Says why nodes do not meet placement constraints, for a run and for a real swarm. Docker's error only counts them."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from itertools import combinations

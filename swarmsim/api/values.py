@@ -5,8 +5,6 @@ Durations are exact to the microsecond: `parse_any_duration(format_duration(us))
 use Go's durations instead, which `compose.units` parses.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import warnings

@@ -4,8 +4,6 @@ Follows SwarmKit's volumequeue/queue.go, and is used by both managers and agents
 queue reschedules it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import Any, Protocol
 

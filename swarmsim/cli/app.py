@@ -6,8 +6,6 @@ two runs of one seed differed, 130 for Ctrl-C, and 141 for a broken pipe. With a
 SIGTERM gives 143.
 """
 
-from __future__ import annotations
-
 import atexit
 import errno
 import gc

@@ -3,8 +3,6 @@
 An answer of another type than the declared one is no error in itself, because Python accepts many substitutes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from types import NoneType
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """An example orchestrator: scales services to their load, which Swarm does not do."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from math import ceil

@@ -1,7 +1,5 @@
 """An example placement: fills nodes one at a time, so that an empty node is left for a large task."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.api.objects import Task

@@ -4,9 +4,8 @@ Each method is wrapped once, in place, so that the class keeps its identity and 
 reset: a run compares the counts at its start with the counts at its end. The wrapper also notes what they return.
 """
 
-from __future__ import annotations
-
 import inspect
+from annotationlib import Format, get_annotations
 from collections.abc import Callable, Iterator, Sequence
 from functools import wraps
 from typing import Any
@@ -88,7 +87,8 @@ def _call_count(cls: type, name: str) -> int:
         return NOT_COUNTED
     if not hasattr(function, "swarmsim_calls"):
         original = None if issubclass(cls, Invariant) else getattr(base_of(cls), name, None)
-        returns = getattr(original, "__annotations__", {}).get("return", "None")
+        declared = get_annotations(original, format=Format.STRING) if inspect.isroutine(original) else {}
+        returns = declared.get("return", "None")
         function = _wrap_with_counter(Hook(function, name, returns), is_hook=original is not None)
         setattr(owner, name, type(attribute)(function) if is_decorated else function)
     return int(vars(function)["swarmsim_calls"][0])

@@ -1,7 +1,5 @@
 """The base class for invariants that users write (docs/components.md#an-invariant-of-your-own)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 

@@ -5,12 +5,11 @@ A mistake in a name raises `ValueError`. A mistake in the user's file raises `Co
 A component's own exception is the `__cause__` of that error. Worker processes load components by name themselves.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 import sys
 import traceback
+from annotationlib import Format
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from difflib import get_close_matches
@@ -212,17 +211,22 @@ def _has_compatible_signature(method: Any, original: Any) -> bool:
     if not callable(method) or not callable(original) or isinstance(original, type):
         return True
     positional = (inspect.Parameter.POSITIONAL_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
-    parameters = [p for p in inspect.signature(original).parameters.values() if p.kind in positional]
+    parameters = [p for p in _signature(original).parameters.values() if p.kind in positional]
     try:
-        inspect.signature(method).bind(*parameters)
+        _signature(method).bind(*parameters)
     except TypeError:
         return False
     return True
 
 
+def _signature(function: Any) -> inspect.Signature:
+    """Return the signature even if an annotation names a type that is imported only for type checkers."""
+    return inspect.signature(function, annotation_format=Format.FORWARDREF)
+
+
 def _def_line(base: type, name: str) -> str:
     """Return the first line of a method's definition, such as `def choose(self, task, nodes):`."""
-    return f"def {name}({', '.join(inspect.signature(getattr(base, name)).parameters)}):"
+    return f"def {name}({', '.join(_signature(getattr(base, name)).parameters)}):"
 
 
 def check_compatible(classes: Sequence[type]) -> None:

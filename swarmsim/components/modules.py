@@ -7,8 +7,6 @@ All but installed modules are compiled from source. Python's bytecode cache is n
 edit that keeps the file's size and is made within the same second.
 """
 
-from __future__ import annotations
-
 import sys
 import sysconfig
 import traceback

@@ -1,7 +1,5 @@
 """An example orchestrator: rebalances tasks, which users have requested since 2016 (github:moby/moby#24103)."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from swarmsim.api.objects import Node, Service

@@ -3,8 +3,6 @@
 Whatever is wrong with an archive is raised as a `ValueError`.
 """
 
-from __future__ import annotations
-
 import stat
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

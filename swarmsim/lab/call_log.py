@@ -4,8 +4,6 @@ The result is a text log, and the data for the viewer's calls.js. In the text, t
 it, and results.js in the labs' page recognizes her output by its prefix.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout

@@ -1,7 +1,5 @@
 """Describes one call of a student's handler, and finds the lines of her file at which it had each effect."""
 
-from __future__ import annotations
-
 import sys
 import traceback
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Checks a submission: runs each stage with many seeds in a worker process, and shrinks a failure."""
 
-from __future__ import annotations
-
 import faulthandler
 import os
 import random

@@ -6,8 +6,6 @@ stages, the stage's `points`, and the submission's `notes`, such as what looks l
 points.
 """
 
-from __future__ import annotations
-
 import csv
 import io
 import json

@@ -1,7 +1,5 @@
 """The interface of the Raft lab: Figure 2's messages, timers, a disk and a state machine. It has no Raft logic."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from random import Random
 from typing import Any, NamedTuple

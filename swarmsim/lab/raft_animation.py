@@ -1,7 +1,5 @@
 """Records a run of the Raft lab for the viewer: trace events, rows as in `web.recording`, and a text log."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

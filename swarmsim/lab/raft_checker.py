@@ -4,8 +4,6 @@ The consequences of a violation are not reported. The checks therefore go from c
 messages that were made from it, and then the properties of Figure 3, which hold if Figure 2 is followed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

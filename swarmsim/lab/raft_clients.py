@@ -5,8 +5,6 @@ No search over orders is needed: the results for a key must be prefixes of each 
 that was returned before its request began, and every position needs an append of its own.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The state of one run of the Raft lab: its hosts, network and clients, and the rules that were broken."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Container, Generator
 from itertools import chain, count

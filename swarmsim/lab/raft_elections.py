@@ -1,7 +1,5 @@
 """Checks the rules about terms, votes and roles."""
 
-from __future__ import annotations
-
 from . import raft_rules as rules
 from .raft import RequestVote, RequestVoteReply
 from .raft_rules import FROM_LEADER, REPLY_TO, Step, term_at

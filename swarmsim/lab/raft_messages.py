@@ -3,8 +3,6 @@
 A handler may send first and update its state afterwards, so the messages are compared with its state when it returns.
 """
 
-from __future__ import annotations
-
 from . import raft_rules as rules
 from .raft import AppendEntries, InstallSnapshot, RequestVote
 from .raft_rules import FROM_LEADER, REPLY_TO, Step, format_log, term_at

@@ -3,8 +3,6 @@
 They must agree on a leader, apply one more command, answer all clients, and then send few messages while idle.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

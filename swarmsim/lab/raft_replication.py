@@ -1,7 +1,5 @@
 """Checks how a follower handles AppendEntries, and what a leader concludes from the replies."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.api.values import Micros

@@ -7,8 +7,6 @@ that breaks each rule.
 A verdict depends only on the documented interface. Rules about the optional attributes are therefore all warnings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial

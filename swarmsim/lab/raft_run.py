@@ -3,8 +3,6 @@
 The scenario's timeline comes first, and then the check for progress.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container
 from contextlib import nullcontext
 from functools import partial

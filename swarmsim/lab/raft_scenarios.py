@@ -1,7 +1,5 @@
 """Generates the scenarios of the Raft lab: the number of servers, and a timeline of faults and requests."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

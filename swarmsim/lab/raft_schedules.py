@@ -3,8 +3,6 @@
 Any 16 consecutive seeds play each of a stage's schedules, or any 32 in the stage for snapshots.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from swarmsim.api.values import parse_duration

@@ -1,7 +1,5 @@
 """Runs a student's `Server` as a machine of the simulator, and has the checker judge each of its handler calls."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import redirect_stdout, suppress
 from copy import deepcopy

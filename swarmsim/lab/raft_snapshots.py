@@ -4,8 +4,6 @@ The checker keeps whole logs, so the rules of Figure 2 apply unchanged. It never
 that clients get show whether the data and the record of their requests are right.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from . import raft_rules as rules

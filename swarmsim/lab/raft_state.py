@@ -1,7 +1,5 @@
 """Reads the documented attributes of a student's server into a `ServerState`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Collects what happens to each client's command in a recorded run, to explain a wrong answer under "Why?"."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import NamedTuple
 

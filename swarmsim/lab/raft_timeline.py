@@ -1,7 +1,5 @@
 """Carries out the faults and requests in the timeline of a Raft lab scenario."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Collection
 from typing import Any

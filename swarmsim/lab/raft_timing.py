@@ -4,8 +4,6 @@ Students name their own timers, and some count ticks instead. So the verdict dep
 only help to explain a failure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

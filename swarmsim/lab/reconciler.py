@@ -1,7 +1,5 @@
 """The interface of the reconciler lab: a view of the swarm's store, and two writes."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from .calls import HandlerCall

@@ -4,9 +4,8 @@ One new instance gets the calls of all leaders in order. If it decides otherwise
 are the cause. A cache that changes no decision is therefore not blamed.
 """
 
-from __future__ import annotations
-
 import re
+from annotationlib import Format, get_annotations
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
@@ -92,7 +91,7 @@ def _reset(assignment: str, reconciler: Any, new: Any) -> None:
 def _variables(reconciler: Any) -> list[str]:
     """Return an assignment for each attribute and global variable."""
     formatter, module = VariableFormatter(), vars(reconciler._submission_module)
-    attributes = formatter.attributes(reconciler, ServiceReconciler.__annotations__)
+    attributes = formatter.attributes(reconciler, get_annotations(ServiceReconciler, format=Format.FORWARDREF))
     values = {f"self.{name}": pieces for name, pieces in attributes.items()}
     data = {name: value for name, value in module.items() if isinstance(value, _DATA_TYPES) and name[:2] != "__"}
     return [f"{name} = {join(pieces, 160)}" for name, pieces in (values | formatter.variables(data)).items()]

@@ -1,7 +1,5 @@
 """Checks a student's reconciler by its inputs and writes only, so it is never blamed for the rest of the swarm."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """One run of the reconciler lab: a whole swarm, with a student's reconciler in place of the orchestrator."""
 
-from __future__ import annotations
-
 from collections.abc import Container
 from contextlib import nullcontext
 from typing import Any, ClassVar

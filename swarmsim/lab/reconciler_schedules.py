@@ -5,8 +5,6 @@ could set a stalled reconciler going again. `before_write` and `after_write` are
 reconciler's write with this number, counted from then on.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 Actions = list[dict[str, Any]]

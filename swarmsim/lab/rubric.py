@@ -5,8 +5,6 @@ stage that breaks it. If a stage is the first to break several groups, only the 
 one mistake often breaks several rules.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Container, Mapping, Sequence
 

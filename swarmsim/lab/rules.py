@@ -1,7 +1,5 @@
 """Defines the rules of both labs, and the groups in which the rubric charges for them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from enum import IntEnum
 from typing import NamedTuple

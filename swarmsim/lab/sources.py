@@ -3,8 +3,6 @@
 A file in an archive has a path like any other, such as `eli.zip/src/raft.py`.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from codecs import BOM_UTF8

@@ -1,7 +1,5 @@
 """Loads a student's file, and defines the results of running it."""
 
-from __future__ import annotations
-
 import pdb
 import sys
 import traceback

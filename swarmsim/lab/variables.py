@@ -4,8 +4,6 @@ None of her code runs for this: no property, `__repr__`, `__iter__` or `__getatt
 run. Her objects are shown by their attributes instead.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Collection, Iterable
 from enum import Enum

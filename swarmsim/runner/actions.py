@@ -1,7 +1,5 @@
 """Handles the actions of a live simulation: parses each as a timeline entry, starts it, and records it for export."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from copy import deepcopy
 from dataclasses import replace

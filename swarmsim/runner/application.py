@@ -1,7 +1,5 @@
 """Describes the application of a finished run: its entry points, its clusters, and the starts without data."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import chain
 

@@ -1,7 +1,5 @@
 """Defines the dict in which results have a value for each service."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -10,8 +10,6 @@ The work is limited by the number of simulated events, so that the answer is the
 long run failed early, each repetition is first tried with a short `duration`, and run whole unless it fails for good.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import replace
 from itertools import chain, combinations

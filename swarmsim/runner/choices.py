@@ -5,8 +5,6 @@ its position among the entries with that verb. It chooses `at` first, then `wait
 appears in the trace and the report.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.api.values import Micros, format_duration

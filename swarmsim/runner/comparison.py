@@ -6,8 +6,6 @@ count. `explore` and `shrink` reduce a scenario for as long as the same measure 
 two seeds, and confirms the result with ten.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Converts a scenario's `cluster:` section to the `ClusterDescription` from which a cluster is built."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ SwarmKit can do this for days: a manager that becomes the leader for the second 
 undo each other's work (moby#53632). Simulating all of it would take minutes and show nothing new.
 """
 
-from __future__ import annotations
-
 import simpy
 from simpy.core import StopSimulation
 

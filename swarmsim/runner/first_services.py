@@ -5,8 +5,6 @@ first refusal aborts it. Each service that the scenario defines inline is a sepa
 affect the next.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Runs Python's garbage collector less often while a run is simulated or read."""
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Iterator
 from contextlib import contextmanager

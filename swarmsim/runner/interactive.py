@@ -12,8 +12,6 @@ Every fault and step of a scenario file is also a method, with the same settings
 for its answer. `Cluster` is a thin layer over `runner.live.Simulation`.
 """
 
-from __future__ import annotations
-
 import os
 import warnings
 from collections.abc import Callable, Generator, Mapping, Sequence

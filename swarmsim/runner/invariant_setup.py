@@ -1,7 +1,5 @@
 """Sets up the invariants for a run. Most runs need none, so the `invariants` package is imported only on demand."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from swarmsim.analysis.checks.convergence.limits import TimeLimits

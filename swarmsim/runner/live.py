@@ -13,8 +13,6 @@ microsecond and before all its other events. That point is called a *turn*. `adv
 events of the current microsecond have already run, the next turn is one microsecond later.
 """
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence

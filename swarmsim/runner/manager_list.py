@@ -4,8 +4,6 @@ Every run records the list at its end. Recording each change takes time, so that
 `reachability`, or when a message between managers is first too slow. The digest ignores the record.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.values import Micros
 from swarmsim.swarm.manager.raft_node.node import RaftNode
 from swarmsim.trace.events import ManagersListed

@@ -1,10 +1,9 @@
 """Decorators for the methods of `Cluster`, which turn mistakes in a call into clear errors."""
 
-from __future__ import annotations
-
+from annotationlib import Format, get_annotations
 from collections.abc import Callable
 from contextlib import suppress
-from functools import partial, update_wrapper, wraps
+from functools import cache, partial, update_wrapper, wraps
 from typing import Any, cast
 
 from swarmsim.api.values import format_duration, parse_duration, read_duration
@@ -25,14 +24,18 @@ def calls_do[Method: Callable[..., Any]](declared: Method) -> Method:
             raise SwarmsimError(f"`{verb}` takes only {', '.join(positional)} by position; its keywords are {others}")
         arguments = dict(**dict(zip(positional, args, strict=False)), **keywords)  # fails for one that is given twice
         target = arguments.pop(positional[0], None)
-        for name, value in arguments.items():
-            if "timedelta" in declared.__annotations__.get(name, ""):
-                arguments[name] = _rounded(value)
+        for name in arguments.keys() & _duration_parameters(declared):
+            arguments[name] = _rounded(arguments[name])
         aliases = {name: field.alias for name, field in model.model_fields.items()}
         settings = {aliases.get(name) or name: value for name, value in arguments.items() if value is not None}
         return self.do(verb, target, **settings)
 
     return cast(Method, method)
+
+
+@cache
+def _duration_parameters(declared: Callable[..., Any]) -> set[str]:
+    return {name for name, hint in get_annotations(declared, format=Format.STRING).items() if "timedelta" in hint}
 
 
 def _rounded(duration: object) -> object:

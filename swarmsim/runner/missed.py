@@ -16,8 +16,6 @@ a `running` or `serving` with `from` if neither `until` nor `duration` is set, a
 reached the end of its `run` time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 

@@ -6,8 +6,6 @@ condition, or the end of a fault without `for`. Each entry stops waiting once an
 linear in the number of entries.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from swarmsim.scenario.language.resolved import TimelineEntry

@@ -9,8 +9,6 @@ These cases need the run's `History`, so they are checked only when the run is a
 (docs/scenarios.md#time).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple

@@ -9,8 +9,6 @@ A request that the interruption cuts off is sent again, unless it has been commi
 but repeating it would change the result: a second rollback undoes the first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import TYPE_CHECKING, Any
 

@@ -5,8 +5,6 @@ containers keep exiting never comes to rest, so the run waits only for its start
 version that is new or that soon crashes (`awaits_exit`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

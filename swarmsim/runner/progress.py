@@ -3,8 +3,6 @@
 A time may be relative to an *anchor*: `steady` (the swarm's first convergence), or the start or end of another entry.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any

@@ -7,8 +7,6 @@ A failure that finds no target is left out. A repair that is under way at the sc
 run goes on until the swarm has had time to recover. So the checks judge a repaired swarm, and need no exception.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from math import log
 from random import Random

@@ -4,8 +4,6 @@ The other entries keep their labels. Their selectors are resolved afresh, and th
 would have in the edited file.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 

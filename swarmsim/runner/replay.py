@@ -17,8 +17,6 @@ other than `api` wait only if the file says that the session passed. If the sess
 by the names in the requests, or if only one object fits, and stacks are deployed in file order.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from contextlib import suppress

@@ -13,8 +13,6 @@ the exits and restarts of a slot that keeps being restarted. Nor does housekeepi
 rotates keys, renews certificates, and orphans the tasks of a node that has been DOWN for a day.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any

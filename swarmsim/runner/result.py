@@ -1,7 +1,5 @@
 """Defines `Result`: a finished run's trace and verdicts, and the reports that can be made from them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container
 from copy import copy
 from dataclasses import dataclass, field, replace

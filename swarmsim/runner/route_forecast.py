@@ -4,8 +4,6 @@ The end of a run must not depend on gossip unless an expectation does, because r
 digest. So gossip alone goes on after the end, and only its result is recorded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -4,8 +4,6 @@ The file and the seed determine the whole run. It ends at the scenario's `durati
 (docs/scenarios.md#time).
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Sequence
 from dataclasses import replace

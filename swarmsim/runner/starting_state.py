@@ -11,8 +11,6 @@ All of this takes less than a second of simulated time. Its end is the anchor `s
 converged. From then on, nothing here takes part in the run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator
 from dataclasses import replace
 from functools import partial

@@ -4,8 +4,6 @@ Resolution uses the true state of the simulation, not any manager's view of it. 
 raised and the entry does not fire. It never falls back to a different target.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from random import Random
 from typing import TYPE_CHECKING, Any

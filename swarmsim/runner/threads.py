@@ -4,8 +4,6 @@ A forked child gets only the thread that called `fork`, so a lock that another t
 Python warns of that, and raises the warning if warnings are errors.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable, Iterator

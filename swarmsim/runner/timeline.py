@@ -13,8 +13,6 @@ Within a microsecond, entries end first, then entries start, both in file order,
 The services that are created at 0s come before all entries. Other events keep the order in which they were scheduled.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, cast

@@ -12,8 +12,6 @@ The entry fires after its `wait` delay, or else at the start of the next microse
 Expectations therefore see the state that the entry waited for, and an `at` with that time gives the same run.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any
 
 import simpy

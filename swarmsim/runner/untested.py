@@ -5,8 +5,6 @@ acted, or a controller that never wrote. It is the last step of judging, so that
 for what another run has tested.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING

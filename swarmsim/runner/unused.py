@@ -13,8 +13,6 @@ The absence of a warning is no proof. A network fault always counts as a hit if 
 `test`, `sweep` and pytest show only the warnings that apply to every seed, and `explore` only those about components.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Mapping
 from dataclasses import fields

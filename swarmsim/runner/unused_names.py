@@ -4,8 +4,6 @@ The names of nodes, services and entries are checked when the file is read. Imag
 errors are checked here, because a command or a component can introduce them during the run.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING

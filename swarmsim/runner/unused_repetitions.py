@@ -5,8 +5,6 @@ runbook. Any other `.target` *missed* if later repetitions hit further nodes, un
 for the same purpose: in entries with the same verb, or in expectations about the same property.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple
 

@@ -5,8 +5,6 @@ default, an unused variable, and a Compose key that a swarm ignores. Other setti
 run may never reach, such as an update.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import fields, is_dataclass, replace
 from functools import lru_cache

@@ -18,8 +18,6 @@ expectation that lasts to the end of the run, therefore get five more minutes af
 a count of the events of Raft or gossip. A cluster like that of `raft: textbook` needs less (`_end_of_extra_time`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import TYPE_CHECKING, Any
 

@@ -1,6 +1,5 @@
 """The base class of faults and steps, the two kinds of action that a timeline entry can take."""
 
-# No `from __future__ import annotations`: pydantic would compile each annotation again for every subclass.
 from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from importlib import import_module

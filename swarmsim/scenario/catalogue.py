@@ -1,7 +1,5 @@
 """Reads `catalogue.toml`, the facts about other software (docs/reference/findings.md#well-known-images)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from functools import cache

@@ -3,8 +3,6 @@
 The texts here are those that these releases wrote. Do not update them when a message changes.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -5,9 +5,8 @@ The parts are read in this order: the YAML syntax, the top-level keys, `cluster`
 (docs/running.md#errors). A *session* is a saved live simulation, and its recorded actions are *live* entries.
 """
 
-from __future__ import annotations
-
 import os
+from annotationlib import Format, get_annotations
 from collections.abc import Callable, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
@@ -380,7 +379,7 @@ class Scenario:
     # -- changed copies --
     def copy_with(self, **attributes: Any) -> Scenario:
         """Return a copy with these attributes replaced. Unlike `but`, this does not validate or update `data`."""
-        assert attributes.keys() <= Scenario.__annotations__.keys(), f"unknown attribute among {list(attributes)}"
+        assert attributes.keys() <= _ATTRIBUTES, f"unknown attribute among {list(attributes)}"
         scenario = copy(self)
         vars(scenario).update(attributes)
         return scenario
@@ -622,6 +621,9 @@ class Scenario:
     def deferred_services(self) -> list[str]:
         """The services that are created by a `create` entry instead of at 0s."""
         return creations.deferred_services(self.timeline, self.anchors)
+
+
+_ATTRIBUTES = get_annotations(Scenario, format=Format.FORWARDREF).keys()
 
 
 def is_starting_state(entry: Mapping[str, Any]) -> bool:

@@ -1,7 +1,5 @@
 """The action of a timeline entry that has no verb, and only names the time at which its `when` comes true."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from swarmsim.trace.disturbs import Disturbs

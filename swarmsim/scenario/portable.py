@@ -3,8 +3,6 @@
 `values_left` is the last check of a link or a saved failure. It reads the finished text, whichever steps made it.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Widens the expectations of a saved test, so that they also hold after a repair."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

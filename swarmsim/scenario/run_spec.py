@@ -7,8 +7,6 @@
 A spec is small and immutable, so it can be sent to worker processes. The options are declared in `overrides.py`.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Mapping, Sequence

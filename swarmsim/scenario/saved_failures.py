@@ -6,8 +6,6 @@ too. If the run needs the same word, as in the name of an image, it stays. The f
 give the value away.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Builds a scenario around a stack file that is run without one, as in `swarmsim run shop.yml`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any

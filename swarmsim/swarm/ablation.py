@@ -19,8 +19,6 @@ Each rule has a scenario in `scenarios/ablation` that fails without it. `tests/s
 the same scenario does not show the failure when the rule is enabled.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from functools import cache
 from typing import Any, NamedTuple, cast

@@ -4,8 +4,6 @@
 nothing in the `Result` that it gets.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Sequence
 from dataclasses import replace

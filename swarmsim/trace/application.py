@@ -4,8 +4,6 @@ This is plain data, so that checks and figures need no scenario. `runner/applica
 these tuples as lists, so add a field only at the end, and give it a default.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 The reader adds it, so that checks and reports meet one format. Do not update these texts when a message changes.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

@@ -8,7 +8,6 @@ exports and reports read only events; if one of them needs to look inside the cl
 which counts the tasks of that slot or node from 1.
 """
 
-# No `from __future__ import annotations`: NamedTuple would compile each annotation, which slows the start.
 from typing import NamedTuple
 
 from swarmsim.api.states import Availability, Component, IssuanceState, NodeRole, NodeState, TaskState, UpdateState

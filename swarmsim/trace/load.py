@@ -1,7 +1,5 @@
 """Computes the *load* of a service: the rate at which the scenario's clients send requests to it."""
 
-from __future__ import annotations
-
 from swarmsim.api.values import Micros
 from .events import ClientStarted
 from .recorder import Trace

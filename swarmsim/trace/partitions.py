@@ -14,8 +14,6 @@ managers, then the largest, then the one with the cluster's first node. A node i
 port keep it outside the main group. So only the blocked links matter, and not the entries that describe them.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Sequence
 from functools import cached_property

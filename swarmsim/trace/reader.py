@@ -1,7 +1,5 @@
 """Reads a trace that `swarmsim run --trace` has saved."""
 
-from __future__ import annotations
-
 import gzip
 import io
 import json

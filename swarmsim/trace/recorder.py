@@ -5,8 +5,6 @@ or 0 if there is none. A verbose run also keeps *notes* about very frequent even
 of the digest, so making a run verbose does not change its digest.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

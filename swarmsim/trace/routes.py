@@ -17,8 +17,6 @@ The timers of 30 and 60 s count from each engine's start, just before `0s`, so t
 begins. Addresses are tracked for each pair of nodes, and not for each network.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from enum import Enum
 from typing import NamedTuple

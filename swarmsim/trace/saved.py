@@ -14,8 +14,6 @@ run is added as extra keys: the first line has the file kind and the swarmsim ve
 `tail -n 1 crash.jsonl | jq .result.state`.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from typing import Any

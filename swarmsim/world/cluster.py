@@ -5,8 +5,6 @@ every node is READY with its agent connected. (`tests/world/cluster` compares th
 `swarmsim.Cluster`, in `runner/interactive.py`, wraps this class and adds faults and Docker's commands as methods.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Generator, Mapping
 from dataclasses import field, replace

@@ -1,7 +1,5 @@
 """Properties of generated scenarios: every command gives one account of an outage, whatever the entries' wording."""
 
-from __future__ import annotations
-
 import json
 import re
 from random import Random

@@ -1,7 +1,5 @@
 """The schedule of skipped heartbeats, which an agent and its dispatcher compute separately."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

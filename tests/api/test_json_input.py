@@ -1,7 +1,5 @@
 """JSON from a user is refused if it is nested too deeply for the code that reads it."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """The faster `dataclass` decorator gives the same classes as the standard one."""
 
-from __future__ import annotations
-
 import dataclasses
 from typing import Any
 

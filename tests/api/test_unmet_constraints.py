@@ -1,7 +1,5 @@
 """The explanation of unmet constraints names what the nodes have instead, and only what is known of them."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.api.constraints import NodeProperties, parse_constraints

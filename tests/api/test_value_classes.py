@@ -1,7 +1,5 @@
 """Specs and objects are small values."""
 
-from __future__ import annotations
-
 import copy
 import dataclasses
 import pickle

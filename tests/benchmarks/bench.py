@@ -7,8 +7,6 @@ takes about twenty minutes and needs the docker CLI, and no figure passes or fai
 uses another interpreter. To compare two versions of swarmsim on a machine whose speed varies, alternate between them.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

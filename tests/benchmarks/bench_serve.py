@@ -1,7 +1,5 @@
 """Measures `swarmsim serve` for `other_figures.toml`. It needs Linux and the docker CLI."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import random

@@ -1,7 +1,5 @@
 """Benchmarks of whole clusters: short runs, and starting a service on many nodes."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Times each command, passing and failing, on an input of usual size and on one ten times as large."""
 
-from __future__ import annotations
-
 import shlex
 import shutil
 import tempfile

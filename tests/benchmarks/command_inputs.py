@@ -1,7 +1,5 @@
 """Generates the files that `command_bench` gives to the commands. The same size always gives the same stack."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from contextlib import chdir

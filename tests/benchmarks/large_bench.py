@@ -4,8 +4,6 @@ With 1,000 nodes, the dispatcher sends each node its ten tasks in one message. W
 too far apart for that, so each task needs its own messages: about 19 events instead of 4.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from functools import partial

@@ -3,8 +3,6 @@
 The results are therefore comparable between machines, and on a machine whose speed drifts.
 """
 
-from __future__ import annotations
-
 import gc
 import os
 import resource

@@ -4,8 +4,6 @@ Raft alone has no clock, network or disk: messages are delivered and each Ready 
 swarm has five managers, a network without latency and disks without fsync time.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Any
 

@@ -6,8 +6,6 @@ one*). A service's tasks have a version, and are placed as a *batch*. The Go tim
 (manager/scheduler/scheduler_test.go) on a similar machine, and give only the order of magnitude.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from pathlib import Path

@@ -3,8 +3,6 @@
 They measure CPU time, which is least affected by other programs on the machine.
 """
 
-from __future__ import annotations
-
 import tempfile
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Compares the cost of `sweep` with `test`, and with a tenth of the runs. The worker process is included."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from statistics import median

@@ -1,7 +1,5 @@
 """`make bench` stores its figures for the manual. Nothing is timed here."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

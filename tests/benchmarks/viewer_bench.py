@@ -6,8 +6,6 @@ thread and this process, which runs the session.
 python -m tests.benchmarks.viewer_bench
 """
 
-from __future__ import annotations
-
 import time
 from statistics import median
 

@@ -1,7 +1,5 @@
 """The command line: its output and exit codes. No user input may cause a traceback."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """The first minute: `swarmsim` suggests what to try, and each command's help has an example that it accepts."""
 
-from __future__ import annotations
-
 import shlex
 
 import pytest

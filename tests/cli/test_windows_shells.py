@@ -1,7 +1,5 @@
 """Quoting, patterns, encodings, pipes and `NUL` as on Windows, imitated on any system."""
 
-from __future__ import annotations
-
 import errno
 import io
 import os

@@ -1,7 +1,5 @@
 """Components that converge but may cause harm before they do, and correct ones that resemble them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any

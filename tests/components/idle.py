@@ -1,7 +1,5 @@
 """Components that act only in some scenarios, or never."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The example autoscaler, the load that a search generates for it, and how reports show its commands."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from operator import attrgetter
 from typing import Any

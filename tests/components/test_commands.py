@@ -1,7 +1,5 @@
 """An orchestrator's commands, and its direct writes of a spec, have the validation and effects of the operator's."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

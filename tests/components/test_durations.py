@@ -1,7 +1,5 @@
 """A component may write a duration as text, and is warned if it takes microseconds for seconds."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

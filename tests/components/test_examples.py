@@ -1,7 +1,5 @@
 """The example components, called directly and compared with the built-in behavior in full runs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any

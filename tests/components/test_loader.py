@@ -1,7 +1,5 @@
 """Components are loaded by name, and their errors are reported with file and line."""
 
-from __future__ import annotations
-
 import os
 import py_compile
 import sys

@@ -1,7 +1,5 @@
 """A component replaces its base class, and the rest of the swarm is unchanged."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Rare races in SwarmKit, which a correct component meets through its timing, violate no invariant."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A component's command starts the time limit for convergence again, unless the component never stops."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`explore` finds each bug in `trial` within 150 runs, and does not blame its correct components."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -7,8 +7,6 @@ the 10 bugs within 100 seeds, and 7 of 3,000 runs with the correct ones failed. 
 all ten, and 1,280 new runs of the correct ones pass.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Generator, Sequence
 from functools import cached_property

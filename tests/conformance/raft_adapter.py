@@ -9,8 +9,6 @@
 passed to `persist`, and gives the core only values that it decoded from the harness's plain objects.
 """
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

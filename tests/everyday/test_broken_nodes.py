@@ -1,7 +1,5 @@
 """Nodes that stay READY while new tasks fail on them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A report says what a stuck update waits for, and where a real swarm can do worse than the simulated one."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Special clients: a proxy with its own list of tasks, and connections that stay open."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Containers that hang, memory that runs out, registries that deny pulls, releases that crash late."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`x-sim: {needs: ...}`: outages cascade from a service to those that need it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tasks are only announced on networks, so lost announcements cannot be judged for services that share none."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

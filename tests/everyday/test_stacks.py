@@ -1,7 +1,5 @@
 """Several stacks on one cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

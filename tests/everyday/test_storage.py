@@ -1,7 +1,5 @@
 """The faults `storage` and `exit`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

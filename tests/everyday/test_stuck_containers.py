@@ -1,7 +1,5 @@
 """Containers that ignore SIGTERM because they hang, or even survive SIGKILL. The times are those of Docker 29.7.2."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

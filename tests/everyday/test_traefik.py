@@ -1,7 +1,5 @@
 """Where each version of Traefik sends requests, and which label may be advised."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

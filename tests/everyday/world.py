@@ -1,7 +1,5 @@
 """Helpers that run a small scenario and inspect its result."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

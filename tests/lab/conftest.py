@@ -1,7 +1,5 @@
 """Keeps earlier tests from using up the time limit of a lab's runs."""
 
-from __future__ import annotations
-
 import gc
 
 import pytest

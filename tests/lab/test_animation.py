@@ -1,7 +1,5 @@
 """What the pages of recorded runs show."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

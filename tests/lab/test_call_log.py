@@ -1,7 +1,5 @@
 """What a recorded run keeps of each call of a student's code."""
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from enum import Enum
 from pathlib import Path

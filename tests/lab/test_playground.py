@@ -1,7 +1,5 @@
 """The playground on a student's own code, through the requests that its page sends."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

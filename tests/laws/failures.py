@@ -4,8 +4,6 @@ The number of a case decides its property and its feature, so that consecutive c
 to break the expectation, and the others are random. No verb occurs twice, so a verb in a sentence identifies its entry.
 """
 
-from __future__ import annotations
-
 from itertools import count
 from random import Random
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 Except for the service `loop`, every swarm comes to rest: no container is restarted for ever, and no link stays lossy.
 """
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

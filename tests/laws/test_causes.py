@@ -3,8 +3,6 @@
 The test edits the scenario's keys itself, as a user would edit the file, without the code that finds the causes.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 from functools import cache, cached_property

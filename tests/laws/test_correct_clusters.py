@@ -1,7 +1,5 @@
 """A correct cluster converges after faults that end and steps that are accepted, and ends with all its replicas."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """In generated runs, each count of events equals the number of matching lines in the saved trace."""
 
-from __future__ import annotations
-
 import json
 from random import Random
 

@@ -3,8 +3,6 @@
 Not every way takes every option. `sweep` is made strict with `--set strict=true`, and pytest has no `--failure`.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from concurrent.futures import ThreadPoolExecutor

@@ -4,8 +4,6 @@ It may leave out either only for two worse kinds of impact. Both are found here 
 `test_lasting_harm.py` has the law on harm that fails a run.
 """
 
-from __future__ import annotations
-
 import re
 from random import Random
 from typing import Any

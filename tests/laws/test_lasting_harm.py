@@ -4,8 +4,6 @@ The witness finds the harm in a run that goes on long after the last fault. The 
 verdict if it ends by itself, if it ends at another instant, and if gossip is skipped.
 """
 
-from __future__ import annotations
-
 from copy import deepcopy
 from functools import cache
 from random import Random

@@ -1,7 +1,5 @@
 """A later fault does not change the verdict on an outage that has ended, or excuse what an earlier entry did."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -3,8 +3,6 @@
 The test reads the printed sentences, changes the lines of the file, and runs the same seed.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A run that ends by itself has the verdict of a much longer one, if the swarm comes to rest."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """A looser expectation passes if a tighter one does: a longer limit, or a wider range."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import pairwise
 from random import Random

@@ -1,7 +1,5 @@
 """Different parts of swarmsim give the same answer about ordinary stacks under faults that are repaired."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Generator
 from pathlib import Path

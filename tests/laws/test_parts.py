@@ -3,8 +3,6 @@
 A setting that the report calls tied with it is changed too.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from copy import deepcopy

@@ -7,8 +7,6 @@ and is tested if any of those is.
 Groups give the verdicts of partitions with `peers`, and a `recover` or `heal` at a fixed time those of a `for`.
 """
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass, field
 from itertools import combinations

@@ -1,7 +1,5 @@
 """Builds small swarms in which one failure takes down a known part of an application."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import swarmsim

@@ -1,7 +1,5 @@
 """Each moment of an outage belongs to whatever kept the service down at that moment."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

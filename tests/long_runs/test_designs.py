@@ -1,7 +1,5 @@
 """`sweep --target` and `survive --mtbf` answer which design is enough, and what to change first."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from pathlib import Path

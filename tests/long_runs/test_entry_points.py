@@ -1,7 +1,5 @@
 """An uptime covers what the application's users see, or says what it leaves out."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

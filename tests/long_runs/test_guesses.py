@@ -1,7 +1,5 @@
 """A guess about a stack gives no error, names nothing that cannot be needed, and does not vanish."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

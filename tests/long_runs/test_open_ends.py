@@ -1,7 +1,5 @@
 """The moment at which a run comes to rest decides no uptime."""
 
-from __future__ import annotations
-
 import pytest
 
 from .stacks import SITE, Data, crash, on, run

@@ -1,7 +1,5 @@
 """Simulated uptimes agree with probability theory, in the cases for which it has a formula."""
 
-from __future__ import annotations
-
 from collections import Counter
 from math import comb, sqrt
 from typing import Any, NamedTuple

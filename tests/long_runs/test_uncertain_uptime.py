@@ -1,7 +1,5 @@
 """An uptime that the run cannot measure is UNKNOWN, and a baseline notices one that has fallen."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """An entry point is judged by its state at each time, and its uptime comes with what it assumes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Varied swarms keep their invariants through a year of failures."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

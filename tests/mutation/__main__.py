@@ -1,7 +1,5 @@
 """Prints each planted mistake that the quick tests do not find, and a count for each file."""
 
-from __future__ import annotations
-
 import argparse
 import gc
 import importlib

@@ -1,7 +1,5 @@
 """Lists the possible mistakes of a source file, and plants them in the functions that are loaded."""
 
-from __future__ import annotations
-
 import ast
 import operator
 from collections import Counter

@@ -1,7 +1,5 @@
 """A pytest plugin that runs the collected tests once with probes, and then with each mistake in a forked process."""
 
-from __future__ import annotations
-
 import inspect
 import multiprocessing
 import os

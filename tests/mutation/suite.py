@@ -3,8 +3,6 @@
 pytest collects this file only if it is named. The scenarios are loaded once, before the search forks for each mistake.
 """
 
-from __future__ import annotations
-
 import pytest
 
 import swarmsim

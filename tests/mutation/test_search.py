@@ -1,7 +1,5 @@
 """The search reports exactly the mistakes that the tests miss."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A run is the same on every system. Rewrite the golden file only on Linux."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Commands can be pasted into each shell of this system, in a folder whose name has a space and an umlaut."""
 
-from __future__ import annotations
-
 import locale
 import os
 import re

@@ -1,7 +1,5 @@
 """An addition that docs/extending.md describes is complete, or a test here says what it lacks."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Mapping

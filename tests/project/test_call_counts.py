@@ -4,8 +4,6 @@ The counts do not depend on the machine. If a change must raise one, say why in 
 passes. `pytest --rewrite` records it, so that the gain is kept, but never records a higher one.
 """
 
-from __future__ import annotations
-
 import cProfile
 import gc
 import re

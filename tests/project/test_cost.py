@@ -1,7 +1,5 @@
 """Limits the cost of runs. It is counted in SimPy events, which are exact and the same on every machine."""
 
-from __future__ import annotations
-
 import gc
 import tracemalloc
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A scenario and a seed always give the same trace, regardless of the process, PYTHONHASHSEED and verbosity."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import subprocess

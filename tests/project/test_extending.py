@@ -1,7 +1,5 @@
 """The patches of docs/extending.md apply in order, and the tests that they bring pass."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """`explore` generates every fault and step that is not listed here, so a new one cannot be forgotten."""
 
-from __future__ import annotations
-
 from swarmsim.scenario.faults import FAULTS
 from swarmsim.scenario.steps import STEPS
 from swarmsim.tools.explore.generators.generate import generate_scenario

@@ -1,7 +1,5 @@
 """Heavy modules are imported only when needed, so that `import swarmsim` and `--help` start quickly."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

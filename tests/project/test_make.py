@@ -1,7 +1,5 @@
 """A `make` target imports only what it installs, so it works as the first command in a clone."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

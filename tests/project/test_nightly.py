@@ -1,7 +1,5 @@
 """The cases of CI and of the nightly gate never change, each search has others, and the jobs leave no folder out."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import subprocess

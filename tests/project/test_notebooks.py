@@ -1,7 +1,5 @@
 """The notebooks' sources run, and the committed `.ipynb` files are up to date (`make notebooks` rebuilds them)."""
 
-from __future__ import annotations
-
 import re
 import tempfile
 import tomllib

@@ -1,7 +1,5 @@
 """swarmsim works on a Python that lacks the Linux-only and POSIX-only names, and spawns workers instead of forking."""
 
-from __future__ import annotations
-
 import ntpath
 import os
 import re

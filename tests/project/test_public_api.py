@@ -1,12 +1,10 @@
 """The public names exist and are described, and the manual uses no others."""
 
-from __future__ import annotations
-
 import ast
-import inspect
 import re
 import subprocess
 import sys
+from annotationlib import Format, get_annotations
 from importlib import import_module
 from pathlib import Path
 
@@ -44,7 +42,7 @@ def test_every_public_attribute_exists() -> None:
     objects = exported | instances()
 
     for cls, names in MEMBERS.items():
-        declared = () if cls in INSTANCES else inspect.get_annotations(objects[cls])
+        declared = () if cls in INSTANCES else get_annotations(objects[cls], format=Format.FORWARDREF)
         assert not [name for name in names.split() if not hasattr(objects[cls], name) and name not in declared]
 
 

@@ -1,7 +1,5 @@
 """The recipes pass, and so does the README's scenario. The examples in the README's table are valid."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

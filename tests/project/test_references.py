@@ -1,7 +1,5 @@
 """Every reference in the repository can be followed: no file cites case numbers or documents that are not here."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

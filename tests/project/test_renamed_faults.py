@@ -1,7 +1,5 @@
 """A copy of a fault under another verb gets the same verdicts, because checks read what a fault declares."""
 
-from __future__ import annotations
-
 import inspect
 import re
 import sys

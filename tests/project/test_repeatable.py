@@ -1,7 +1,5 @@
 """The examples of a test do not depend on what was imported before it."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory

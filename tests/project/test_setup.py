@@ -1,7 +1,5 @@
 """A new clone works whichever Pythons are installed, and whichever line endings Git prefers."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys

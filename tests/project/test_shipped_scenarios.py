@@ -4,8 +4,6 @@ The tests of one scenario share its run. They parse the printed text and inspect
 the checks' own leader tracker, and with an independent count of containers.
 """
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Iterator

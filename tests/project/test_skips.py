@@ -1,7 +1,5 @@
 """CI fails on a skipped test unless its reason is listed."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

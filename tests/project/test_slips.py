@@ -1,7 +1,5 @@
 """Injected bugs apply to the present source, and to the same code written differently."""
 
-from __future__ import annotations
-
 import ast
 
 import pytest

@@ -1,7 +1,5 @@
 """Strict mypy finds the mistakes in a user's program, and none in the manual's."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

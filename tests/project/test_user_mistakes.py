@@ -1,7 +1,5 @@
 """Mistakes in the Python API and in `x-` keys that must not go unnoticed."""
 
-from __future__ import annotations
-
 import math
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Names in the source use ordinary technical terms."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

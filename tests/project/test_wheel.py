@@ -1,7 +1,5 @@
 """With only the wheel installed, the commands of the README and the first tutorials work in an empty folder."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

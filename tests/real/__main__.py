@@ -1,7 +1,5 @@
 """Run a scenario, or deploy a stack file, on a real swarm and in the simulator, and print the two side by side."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import signal

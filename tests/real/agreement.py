@@ -17,8 +17,6 @@ not active", and is replaced 5 s later. A manager without a leader runs for 5 s 
 first asks for the list of nodes; in swarmsim it stops at once.
 """
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Prints two recordings side by side. A difference is marked but is not an error: both sides make random choices."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterator
 from difflib import SequenceMatcher

@@ -4,8 +4,6 @@ The recording is a folder: the translated `old.yml` and `new.yml` with the files
 the swarm just before the second deploy, and `real.json` with the outcome.
 """
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess

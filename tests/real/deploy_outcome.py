@@ -1,7 +1,5 @@
 """Decides from two inspections of a swarm what a deploy did to each service. It performs no I/O."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A client for the Engine API on one Unix socket. It has no default address and reads no environment variable."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import socket

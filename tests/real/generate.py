@@ -1,7 +1,5 @@
 """Generates random scenarios for the lab, mostly with manager faults: `python -m tests.real.generate SEED`."""
 
-from __future__ import annotations
-
 import sys
 from random import Random
 

@@ -4,8 +4,6 @@ A stopped process ignores every signal except SIGKILL. In the freezer of cgroup 
 that waits for a dead NFS server. The freezer of cgroup v2 lets SIGKILL through.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -7,8 +7,6 @@ The first process of each host waits for the end of a pipe from this process. Th
 process is killed with SIGKILL; only the lab's folder and its empty cgroups remain in that case.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

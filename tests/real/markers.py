@@ -9,8 +9,6 @@ The images are busybox with the name and the `VOLUME` of the real ones. The reco
 with the files, but not what a real entrypoint would do with them.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import signal

@@ -1,7 +1,5 @@
 """Records the state that the real swarm's leader reports. Each host has its own thread, so none delays another."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The lab's programs: Debian 12 packages that are unpacked into a folder. Nothing is installed."""
 
-from __future__ import annotations
-
 import io
 import subprocess
 import tarfile

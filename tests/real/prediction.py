@@ -1,7 +1,5 @@
 """Compares `swarmsim plan` with recorded deploys. Run it with their folders as arguments; it needs no Docker."""
 
-from __future__ import annotations
-
 import io
 import json
 import re

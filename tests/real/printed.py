@@ -8,8 +8,6 @@ run or with every seed, and agrees if it is within 2 s of the range of all seeds
 The runs in `recordings/availability` were made while the processors were mostly idle, except for `vxlan-blocked.2`.
 """
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path

@@ -4,8 +4,6 @@ Four times a second it looks up each service's tasks and sends a request to each
 It prints the time of each round of requests, the service, and the number of tasks that answered.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import struct

@@ -1,7 +1,5 @@
 """The observations of one run, in the same form for the real swarm and the simulator. Times are in seconds."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping

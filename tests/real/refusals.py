@@ -1,7 +1,5 @@
 """Finds the parts of a scenario that the lab cannot run. Any key that is not in the tables is refused."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import fields
 from typing import Any

@@ -4,8 +4,6 @@ Every tag names the lab's only image. All engines already have it, so they ask o
 `NAME-1000-3000` delays the answer until 1 to 3 s after that host's first request, as a download would.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import random

@@ -3,8 +3,6 @@
 Everything else stays as it was written, including variables and mistakes, because Docker's client has to judge it.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import posixpath

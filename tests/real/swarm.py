@@ -1,7 +1,5 @@
 """Forms a swarm in the lab, and carries out a scenario's steps and faults on it."""
 
-from __future__ import annotations
-
 import json
 import threading
 from collections import Counter

@@ -5,8 +5,6 @@ up to 10 s to a start and 3 s to a stop. The steps were `first-deploy`, `update`
 `worker-back`, `leader-change`, `all-power-loss` and, after further updates, `history-limit-1`.
 """
 
-from __future__ import annotations
-
 import gzip
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`change_address` agrees with the recordings of real Docker."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

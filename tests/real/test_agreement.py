@@ -4,8 +4,6 @@
 docs/reference/agreement.md.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from functools import cache

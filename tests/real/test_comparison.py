@@ -1,7 +1,5 @@
 """Both sides are recorded in the same terms, and the comparison shows where they differ."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`plan` predicts what real deploys did, and the lab judges a deploy correctly. No daemon is started."""
 
-from __future__ import annotations
-
 import gzip
 import json
 from pathlib import Path

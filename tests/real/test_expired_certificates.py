@@ -4,8 +4,6 @@ Two differences remain. Docker took 21 s for the command, and refused joins for 
 expiry only in `docker info`, as an x509 error, where swarmsim answers "Swarm certificates have expired".
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

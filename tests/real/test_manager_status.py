@@ -3,8 +3,6 @@
 In each, m1 answered `docker node ls` every half second for 80 s, and all 160 answers listed m2 and m3 as Reachable.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

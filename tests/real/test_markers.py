@@ -1,7 +1,5 @@
 """`swarmsim plan` reports lost data exactly where a real deploy lost a marker file. No daemon is needed."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Compares the wait for silent members of an overlay network with recordings of Docker 29.7.2."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The times that the product prints agree with those of a real client, also when Docker notices nothing."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cache
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Unsupported parts of a scenario are refused by name before the lab starts."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Compares the example `maintenance` with a recording of Docker 29.7.2."""
 
-from __future__ import annotations
-
 import pytest
 
 from .agreement import RECORDINGS, agreements

@@ -1,7 +1,5 @@
 """A stack file runs on busybox after its translation, and a change remains a change. No daemon is started."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Predictions from a dump agree with real deploys and crashes of slow containers. No daemon is needed."""
 
-from __future__ import annotations
-
 import pickle
 from collections.abc import Sequence
 from contextlib import chdir, redirect_stderr, redirect_stdout

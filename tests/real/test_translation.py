@@ -1,7 +1,5 @@
 """Services, `x-sim` and entries become the right requests, scripts and firewall rules. No daemon is started."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Runs a scenario on the real swarm in real time, with one thread for each entry and for each observed host."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import threading

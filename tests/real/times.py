@@ -10,8 +10,6 @@ The client has its own paused node, because a container on another node would co
 node is left out of the dump, but the command of `--run` sees it. The registry answers at once, so a pull takes no time.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import multiprocessing

@@ -8,8 +8,6 @@ The printed time of a service is its time down or, if that is 0, its time degrad
 the same kind, and so is the length of a deploy. A real time for which nothing is printed is a miss.
 """
 
-from __future__ import annotations
-
 import argparse
 import gzip
 import json

@@ -1,7 +1,5 @@
 """Translates services, `x-sim` and link faults for the Engine API, busybox and nftables. It performs no I/O."""
 
-from __future__ import annotations
-
 import hashlib
 import shlex
 from collections.abc import Sequence

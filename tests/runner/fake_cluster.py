@@ -3,8 +3,6 @@
 It is used in tests of faults, steps and the timeline, which need no protocol.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """The times that a scenario leaves open differ between seeds, and those that it gives do not (docs/fidelity.md)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

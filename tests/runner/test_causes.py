@@ -1,7 +1,5 @@
 """The cause of a failure is found by repeating the run without each entry (docs/checks.md#the-cause-of-a-failure)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

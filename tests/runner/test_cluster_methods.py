@@ -1,10 +1,9 @@
 """`Cluster` has real methods, offers only public names, and accepts Python's values or says what is wrong."""
 
-from __future__ import annotations
-
 import inspect
 import pydoc
 import re
+from annotationlib import Format
 from datetime import timedelta
 from pathlib import Path
 from random import Random
@@ -149,7 +148,7 @@ FREE_TEXT = ("refused", "token", "key", "value")
 
 def example_arguments(verb: str) -> dict[str, Any]:
     example = yaml.safe_load(f"{{{VERBS[verb].example}}}")
-    _, target, *others = inspect.signature(getattr(Cluster, verb)).parameters
+    _, target, *others = inspect.signature(getattr(Cluster, verb), annotation_format=Format.STRING).parameters
     example.pop("as", None)  # it would replace `role`
     return {target: example[verb], **{name: example.get(name.rstrip("_")) for name in others if name != "compose"}}
 

@@ -1,7 +1,5 @@
 """A `when` that is true only because the swarm has not yet reacted to an entry."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A run stops if tasks are replaced endlessly before they can start."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

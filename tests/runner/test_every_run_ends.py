@@ -1,7 +1,5 @@
 """Runs end after a bounded number of steps, whatever the size of their stack or the length of Docker's durations."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A count of Raft's events prolongs a run by five minutes, unless the cluster's timers can cause nothing more."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A run in which a component never acts has not tested it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

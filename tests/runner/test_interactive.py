@@ -1,7 +1,5 @@
 """`swarmsim.Cluster` offers the actions of scenario files as methods, and reports mistakes clearly."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

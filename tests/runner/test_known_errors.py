@@ -1,7 +1,5 @@
 """A task that has failed before the simulation has the error that the `now` section gives its spec."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A live simulation, exported as a scenario file and run again, gives the same digest and the same verdicts."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory

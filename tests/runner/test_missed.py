@@ -1,7 +1,5 @@
 """What a run did not test is UNKNOWN, and the verdict says what to write instead."""
 
-from __future__ import annotations
-
 import json
 import pickle
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A misspelt name in a scenario never gives a silent PASS of another experiment."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from copy import deepcopy

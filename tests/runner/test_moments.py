@@ -1,7 +1,5 @@
 """A timeline entry without a verb names a moment, and changes nothing (docs/scenarios.md#timeline)."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """`OpenEntries` counts unfinished entries incrementally, and agrees with a scan of all entries."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import pytest

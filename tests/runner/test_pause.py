@@ -1,7 +1,5 @@
 """When the pause of a crash point ends, and what becomes of the requests and clients that it meets."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from types import SimpleNamespace
 from typing import Any

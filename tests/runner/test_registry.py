@@ -1,7 +1,5 @@
 """The registry: missing images, and images for some platforms only (docs/scenarios.md#cluster)."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

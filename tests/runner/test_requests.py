@@ -1,7 +1,5 @@
 """Updates, drains and crashes lose the requests that Docker's rules predict (docs/requests.md)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

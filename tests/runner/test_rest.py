@@ -1,7 +1,5 @@
 """A run without `duration` goes on until the swarm is at rest, and `steady` does not wait for a job to complete."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A run begins in the state of the scenario's `now` section, and the managers act on it by their ordinary rules."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The timeline: times, random choices, order within a microsecond, skipped entries (docs/scenarios.md#time)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`when:` makes an entry wait for a condition (docs/scenarios.md#timeline)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

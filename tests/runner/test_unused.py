@@ -1,7 +1,5 @@
 """A warning is given for a fault, a value or a method exactly when it had no effect."""
 
-from __future__ import annotations
-
 import inspect
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A name that matches nothing gets a warning, and a value that cannot occur is refused."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The end of a run that has no `duration` (docs/scenarios.md#time)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`run(gossip=False)` skips gossip, and changes no result that does not depend on gossip."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

@@ -3,8 +3,6 @@
 The limit is 20 s of CPU time, so that a busy machine fails no test, and five minutes of wall time for a blocked test.
 """
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Iterator
 from types import FrameType

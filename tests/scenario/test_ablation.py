@@ -1,7 +1,5 @@
 """Each rule's scenario in `scenarios/ablation` shows a problem that occurs without the rule, but not with it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

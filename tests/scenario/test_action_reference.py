@@ -1,7 +1,5 @@
 """Every fault and step declares what its section of the reference needs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A stack file without a scenario runs on a cluster that is built from the requirements of its services."""
 
-from __future__ import annotations
-
 import shlex
 from pathlib import Path
 from typing import Any

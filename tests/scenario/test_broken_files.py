@@ -3,8 +3,6 @@
 See docs/running.md#errors. Each case is named after the rule that the file breaks.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import stat

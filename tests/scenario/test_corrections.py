@@ -1,7 +1,5 @@
 """An error shows the corrected entry if that is certain, and otherwise candidates (docs/running.md#errors)."""
 
-from __future__ import annotations
-
 import cProfile
 import json
 import re

@@ -1,7 +1,5 @@
 """A removed service can be created again, and inherits nothing from the earlier one."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

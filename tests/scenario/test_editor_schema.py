@@ -1,7 +1,5 @@
 """`swarmsim schema` accepts what swarmsim accepts, rejects typos, and describes every key."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path

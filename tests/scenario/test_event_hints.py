@@ -1,7 +1,5 @@
 """A guess gets a correction that loads and means what its author meant (docs/running.md#errors)."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

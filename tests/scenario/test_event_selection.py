@@ -1,7 +1,5 @@
 """The same words select the same events in `when` and in a count, and a value that can never match is refused."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """If an expectation has a commonly guessed key or incompatible keys, the error says what to write instead."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A file without scenario keys is a stack file. For any other kind of file, the error says what the file is."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """`raft.logs` starts a Raft-only cluster from given logs (docs/raft.md#start-from-given-logs)."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

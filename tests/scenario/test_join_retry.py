@@ -1,7 +1,5 @@
 """With `retry`, a join outlasts a time without a leader."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

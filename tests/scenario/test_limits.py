@@ -1,7 +1,5 @@
 """A scenario's own times and its expanded timeline are limited, and a slow run gets a warning."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

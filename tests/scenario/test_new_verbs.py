@@ -1,7 +1,5 @@
 """A verb's class is all that it needs: one defined only here works in files, runs, reports, figures and selectors."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any, ClassVar
 

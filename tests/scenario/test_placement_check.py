@@ -1,7 +1,5 @@
 """If no node meets a service's constraints, a warning says so and suggests an option that helps."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

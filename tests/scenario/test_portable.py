@@ -1,7 +1,5 @@
 """A scenario that is given to someone else carries its stack files, and has no secrets."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

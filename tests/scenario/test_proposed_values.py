@@ -1,7 +1,5 @@
 """A proposed value keeps its spelling, even if YAML would read it as a number or a boolean."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

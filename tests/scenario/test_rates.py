@@ -1,7 +1,5 @@
 """Faults with `mtbf`, and `every` with a range (docs/uptime.md)."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from pathlib import Path
 from typing import Any

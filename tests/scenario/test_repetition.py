@@ -1,7 +1,5 @@
 """Repeated entries, and selectors for a fraction of a group (docs/scenarios.md#repeated-entries, #selectors)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A new verb must not make an existing file invalid."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.scenario.language.vocabulary import RESERVED_NAMES, VERBS, check_host, check_name

@@ -1,7 +1,5 @@
 """A runbook can retry a command, stops after a refusal, and can be repeated (docs/scenarios.md#runbooks)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

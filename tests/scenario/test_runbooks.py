@@ -1,7 +1,5 @@
 """Entries with `for_each` (docs/scenarios.md#runbooks). `tests/laws` compares them with their expansions."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

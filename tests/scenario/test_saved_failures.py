@@ -1,7 +1,5 @@
 """The last check of a scenario that is saved without being asked for."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

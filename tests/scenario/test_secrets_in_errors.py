@@ -1,7 +1,5 @@
 """An error in a file gives the line and the cause, but never a value that may be a secret."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from functools import reduce

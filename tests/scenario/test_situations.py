@@ -1,7 +1,5 @@
 """Checks the runs of `scenarios/situations` as an operator sees them: states, their order and times, and messages."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from functools import cache

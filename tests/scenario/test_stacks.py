@@ -4,8 +4,6 @@ The files are in tests/scenario/compose/stacks. Each gets the labels, hostnames 
 that converge must converge again after the crash, and the others must have the scheduler's explanation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`raft: textbook` stands for the settings of the lessons (docs/raft.md#settings)."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Durations and percentages are accepted as people type them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

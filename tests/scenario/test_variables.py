@@ -1,7 +1,5 @@
 """One error lists all unset variables, and `--stand-in-env` gives them values with which the stack runs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A scenario with overrides is the same in a worker process, after `but`, and in a saved file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

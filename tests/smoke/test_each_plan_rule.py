@@ -1,7 +1,5 @@
 """The smallest deploy for each rule of `plan`, with its whole report."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The smallest stack for each finding of `survive`, with its report."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, NamedTuple
 

@@ -3,8 +3,6 @@
 `task transitions` and `secrets stay` fail only if swarmsim itself is broken, so their own tests write traces by hand.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The smallest swarm for each problem that `why` names, with its whole report."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable

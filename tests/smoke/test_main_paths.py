@@ -1,7 +1,5 @@
 """Each command does its main job. A new command needs a line in `MAIN_PATHS`, or a test of its own here."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import sys

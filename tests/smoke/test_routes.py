@@ -1,7 +1,5 @@
 """The HTTP routes, tested without a client library. The clock is paused, so only the tests advance time."""
 
-from __future__ import annotations
-
 import base64
 import json
 import re

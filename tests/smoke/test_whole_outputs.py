@@ -1,7 +1,5 @@
 """Everything that a command prints and writes for one rich input, so that `make test` notices a change of format."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections.abc import Callable

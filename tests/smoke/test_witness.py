@@ -1,7 +1,5 @@
 """swarmsim and the naive judge give the same answers. tests/witness compares many more seeds."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.witness.compare import answers, disagreements

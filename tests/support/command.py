@@ -1,7 +1,5 @@
 """The result of the `command` fixture, with which a test runs `swarmsim` in its own process."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

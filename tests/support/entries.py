@@ -1,7 +1,5 @@
 """Builds step and fault events for handwritten traces, taking each verb's properties from its class."""
 
-from __future__ import annotations
-
 from swarmsim.scenario import faults, steps
 from swarmsim.trace.earlier_fields import EARLIER_FIELDS
 from swarmsim.trace.events import FaultEnded, FaultStarted, StepSent

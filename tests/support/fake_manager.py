@@ -12,8 +12,6 @@ handlers started with `out.start` wait concurrently.
     assert manager.store.tasks["t1"].node_id == "w1"
 """
 
-from __future__ import annotations
-
 import heapq
 from collections import deque
 from collections.abc import Callable

@@ -15,8 +15,6 @@ only the cases that depend on it, which are marked `search`.
 With SWARMSIM_FULL_LISTS=1, the seeds move but no list is cut. Without SWARMSIM_FIRST_CASE, all lists are as written.
 """
 
-from __future__ import annotations
-
 import math
 import os
 import shlex

@@ -1,7 +1,5 @@
 """Does what docs/first-plan.md asks of its reader."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

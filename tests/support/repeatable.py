@@ -5,8 +5,6 @@ The examples of a test would depend on which tests ran before it, and would chan
 is no setting for this, but Hypothesis reads each module only once, so it is shown the modules without their files.
 """
 
-from __future__ import annotations
-
 import pkgutil
 import sys
 from functools import cache

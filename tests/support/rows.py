@@ -1,7 +1,5 @@
 """Reads the rows of a printed timeline."""
 
-from __future__ import annotations
-
 from swarmsim.analysis.report.lost_data import find_missing_data
 from swarmsim.analysis.report.timeline.table import timeline_lines
 from swarmsim.runner.result import Result

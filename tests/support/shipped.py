@@ -1,7 +1,5 @@
 """Lists the shipped scenarios."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from swarmsim.scenario.files.shipped import FOLDER, SUITE

@@ -1,7 +1,5 @@
 """Lists the reasons for which CI may skip a test. Any other skip fails there, so none goes unnoticed."""
 
-from __future__ import annotations
-
 import pytest
 
 #: The start of each reason, with why CI accepts it.

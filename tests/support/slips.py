@@ -5,8 +5,6 @@ and the style of quotes do not matter. Local variables may be renamed, if the pi
 tests/project/test_slips.py checks that every bug still applies.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re

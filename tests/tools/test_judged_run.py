@@ -1,7 +1,5 @@
 """The check of `--failure` applies wherever the option does. `tests/laws/test_every_way.py` has the main commands."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The class that was passed is the one that runs, even if its name now means another class."""
 
-from __future__ import annotations
-
 import multiprocessing
 import sys
 from concurrent.futures import ProcessPoolExecutor

@@ -1,7 +1,5 @@
 """The functions that load, run and sweep take a value as it was meant, or raise an error that names the argument."""
 
-from __future__ import annotations
-
 import pickle
 import warnings
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """Every event in `trace.events` is listed, documented and emitted somewhere."""
 
-from __future__ import annotations
-
 import ast
 from functools import cache
 from pathlib import Path

@@ -1,7 +1,5 @@
 """In real runs, the chain of causes of an event ends at the fault or at the operator's step."""
 
-from __future__ import annotations
-
 from functools import cache
 from typing import Any
 

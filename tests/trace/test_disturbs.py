@@ -1,7 +1,5 @@
 """Every verb declares what it can disturb, and the checks follow that declaration."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

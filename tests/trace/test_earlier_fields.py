@@ -1,7 +1,5 @@
 """The reader gives a trace of 0.4.0 the fields that a run records today."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

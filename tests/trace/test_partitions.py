@@ -1,7 +1,5 @@
 """One reader of network faults says whether a packet arrives, and which nodes are cut off."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

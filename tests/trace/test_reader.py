@@ -1,7 +1,5 @@
 """Reading a saved trace."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

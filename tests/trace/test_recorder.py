@@ -1,7 +1,5 @@
 """The recorder: stamps, lines, digest, notes, chains and the first difference (`trace.recorder`)."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

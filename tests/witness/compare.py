@@ -4,8 +4,6 @@ python -m tests.witness.compare 1..2000      # counts the answers, and lists the
 python -m tests.witness.compare 17           # also prints the scenario of that seed
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from collections import Counter, defaultdict

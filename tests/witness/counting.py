@@ -4,8 +4,6 @@ It knows only the file's commands and the containers on the simulated hosts. If 
 caveat, the number of running containers is never below an earlier value for longer than T, unless a command lowered it.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from .judge import duration

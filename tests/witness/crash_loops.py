@@ -3,8 +3,6 @@
 Out-of-memory kills are not handled, because no generated scenario has them.
 """
 
-from __future__ import annotations
-
 from functools import lru_cache
 
 from .outages import Span, outages

@@ -4,8 +4,6 @@ Blind guesses would nearly all fail immediately. So most expected values are one
 the times are within one microsecond of a state change.
 """
 
-from __future__ import annotations
-
 from itertools import pairwise
 from random import Random
 

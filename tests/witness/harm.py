@@ -4,8 +4,6 @@ It needs no rule for what is still under way, because the run goes on long after
 throughout the last `WINDOW` is lasting. The only services with data that matters are those whose image is `DATABASE`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import combinations

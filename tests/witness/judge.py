@@ -4,8 +4,6 @@ This judge is deliberately slow and simple. When it disagrees with swarmsim, use
 right, and make them more precise if they leave the question open. Do not copy swarmsim's code here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import groupby, permutations, product
 from typing import Any

@@ -3,8 +3,6 @@
 Raft membership changes are not handled, because no generated scenario has them.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 

@@ -3,8 +3,6 @@
 The faults are read from the scenario's entries, and not from the simulated network.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from itertools import combinations
 

@@ -1,7 +1,5 @@
 """Reads each node's `role`, `gossip` and `caught_up` from the simulated machines. None means that no value holds."""
 
-from __future__ import annotations
-
 from typing import Any
 
 SECOND = 1_000_000

@@ -4,8 +4,6 @@ The details are in the docstrings of `downtime` and `starts` in `analysis.histor
 replicas count.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Mapping
 from functools import lru_cache

@@ -4,8 +4,6 @@
 that a verdict cannot be PASS, or cannot be FAIL, given the containers that the witness saw.
 """
 
-from __future__ import annotations
-
 from .judge import Keys, duration
 from .samples import Observed
 from .witness import censuses, longest_absence

@@ -1,7 +1,5 @@
 """Works out which faults `recover` and `heal` end, from the scenario's entries and not from the runner."""
 
-from __future__ import annotations
-
 from .links import LINK_VERBS
 from .samples import Entry, Observed
 

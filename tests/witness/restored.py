@@ -1,7 +1,5 @@
 """Judges `restored_within` and `reachable_within`, following the docstring of `checks.expectations.restored`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -3,8 +3,6 @@
 Encrypted networks are not handled, because no generated scenario has them.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from . import links

@@ -8,8 +8,6 @@ The runner supplies the anchors: the time of `steady`, and each entry's start, e
 reports when it found a `when` condition true, which `triggers` checks against the samples.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 from unittest.mock import patch

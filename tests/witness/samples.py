@@ -1,7 +1,5 @@
 """Defines what the sampler observes, and the naive judge reads."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from dataclasses import dataclass, field
 from enum import Enum

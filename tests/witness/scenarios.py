@@ -1,7 +1,5 @@
 """Generates small random scenarios. A seed always gives the same scenario."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The three verdicts, and how the verdicts of several parts combine."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 PASS, FAIL, UNKNOWN = "PASS", "FAIL", "UNKNOWN"

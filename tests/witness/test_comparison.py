@@ -1,7 +1,5 @@
 """swarmsim and the naive judge give the same answers."""
 
-from __future__ import annotations
-
 import ast
 from collections import Counter
 from functools import cache

@@ -3,8 +3,6 @@
 The lists of what exists come from the schema, so a new kind of trigger, expectation, mode or policy fails this test.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import fields
 

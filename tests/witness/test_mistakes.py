@@ -1,7 +1,5 @@
 """The generated cases notice small mistakes in swarmsim's judge."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.checks.expectations import levels, recoveries

@@ -1,7 +1,5 @@
 """Compares the two judges on runs in which a task waits for a sync with a silent member of its network."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """`role`, `gossip` and `caught_up`, which swarmsim derives from the trace, agree with the simulated machines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import groupby
 

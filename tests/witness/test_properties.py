@@ -1,7 +1,5 @@
 """Properties of verdicts and measures that need no second judge: two runs are compared with each other."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from random import Random
 

@@ -1,7 +1,5 @@
 """The Raft roles, `term`, `log`, `committed`, `suspect` and `seen_by` agree with the simulated machines."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from random import Random
 from typing import Any

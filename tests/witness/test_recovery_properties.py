@@ -1,7 +1,5 @@
 """Properties of `restored_within` and `reached_within` that need no second judge: runs are compared with each other."""
 
-from __future__ import annotations
-
 from copy import deepcopy
 from functools import cache
 from random import Random

@@ -1,7 +1,5 @@
 """Both judges agree on partitions into groups, and on faults that `recover` and `heal` end."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """A `when` on a field of a spec fires in the microsecond in which the witness sees that value."""
 
-from __future__ import annotations
-
 import pytest
 
 from . import triggers

@@ -1,7 +1,5 @@
 """Verdicts depend on when an entry began, and not on how that time was written or on what it coincided with."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """Finds the time at which the `when` condition of an entry comes true, following docs/scenarios.md#timeline."""
 
-from __future__ import annotations
-
 from .judge import Keys, duration, holds, time_of
 from .samples import Entry, Observed
 

@@ -4,8 +4,6 @@ The choices come from their own random streams, so that `scenarios.scenario` sti
 by their seeds.
 """
 
-from __future__ import annotations
-
 from random import Random
 
 from .scenarios import Keys, scenario

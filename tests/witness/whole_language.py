@@ -7,8 +7,6 @@ true. So the scenario is run first, and each further entry is aimed at a change 
 the change happens at the same time again.
 """
 
-from __future__ import annotations
-
 from itertools import pairwise
 from random import Random
 

@@ -6,8 +6,6 @@ The managers' store is read only to learn what the operator wants: the number of
 command has taken from a global service.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import lru_cache
 from typing import NamedTuple

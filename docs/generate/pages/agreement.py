@@ -1,7 +1,5 @@
 """How closely the simulator agrees with real Docker and with published experiments."""
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Iterator
 

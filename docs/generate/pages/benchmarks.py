@@ -1,7 +1,5 @@
 """The time and memory that runs take."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

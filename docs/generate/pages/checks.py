@@ -1,7 +1,5 @@
 """The kinds of verdict, the parts of the convergence bound, and the invariants."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.analysis.checks import cause, related

@@ -1,7 +1,5 @@
 """The rules for the clocks that a script or controller reads."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 

@@ -1,7 +1,5 @@
 """The commands and their options, from the declarations that `--help` prints."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The rules of `test --crash-points`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.tools.scripts.command import SCRIPT_RERUNS

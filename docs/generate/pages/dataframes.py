@@ -1,7 +1,5 @@
 """The columns of each DataFrame, with their units."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Iterator

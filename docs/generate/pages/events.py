@@ -1,7 +1,5 @@
 """The events of a trace."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.scenario.language.event_list import event_rows

@@ -1,7 +1,5 @@
 """The faults of a scenario's timeline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.scenario.faults import FAULTS, Fault

@@ -1,7 +1,5 @@
 """How to read the figures and the viewer's files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 USUAL = """\

@@ -1,7 +1,5 @@
 """The findings of `survive` and `plan`, the failure cases, and the roles of services."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 

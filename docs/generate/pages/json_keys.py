@@ -1,7 +1,5 @@
 """The keys of reports and stored files, from the docstrings of the modules that write them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from importlib import import_module
 

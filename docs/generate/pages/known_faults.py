@@ -1,7 +1,5 @@
 """The mistakes that swarmsim itself is known to make."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 ADVICE = """\

@@ -1,7 +1,5 @@
 """The laws that verdicts obey, with their exceptions. `tests/laws` tests them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 EXCEPTIONS = """\

@@ -1,7 +1,5 @@
 """The shipped lessons, the keys of a lesson file, the labs' stages and the experiments."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from importlib import import_module

@@ -1,7 +1,5 @@
 """The states from which a real swarm does not recover."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.analysis.invariants.limitations import LIMITATIONS

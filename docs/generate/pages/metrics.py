@@ -1,7 +1,5 @@
 """The metrics by which runs are compared."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from types import ModuleType

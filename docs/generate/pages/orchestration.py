@@ -1,7 +1,5 @@
 """The rules of the regression suite, from the comments of its files."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.scenario.files.header import header_comments

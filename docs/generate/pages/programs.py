@@ -1,7 +1,5 @@
 """The exact rules by which scripts and controllers are judged."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 JUDGED = """\

@@ -1,8 +1,7 @@
 """The public names, with their signatures and docstrings."""
 
-from __future__ import annotations
-
 import inspect
+from annotationlib import Format
 from collections.abc import Iterator
 from enum import Enum
 from importlib import import_module
@@ -91,7 +90,8 @@ def _parameters(value: Any) -> str:
         value = value.__new__ if issubclass(value, tuple) else value.__init__
     if not inspect.isfunction(inspect.unwrap(value)) or value.__module__.startswith("matplotlib"):
         return ""
-    parameters = [p for p in inspect.signature(value).parameters.values() if p.name != "self" and p.name[0] != "_"]
+    signature = inspect.signature(value, annotation_format=Format.FORWARDREF)
+    parameters = [p for p in signature.parameters.values() if p.name != "self" and p.name[0] != "_"]
     shown = [p.replace(annotation=p.empty, default=_default(p)) for p in parameters]
     return str(inspect.Signature(shown)).replace("=Ellipsis", "=...")
 

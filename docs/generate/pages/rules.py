@@ -1,7 +1,5 @@
 """The rules and quirks that can be disabled."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.swarm.ablation import NOT_SHOWN, RULES, raft_differences

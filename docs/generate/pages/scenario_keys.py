@@ -1,7 +1,5 @@
 """The keys of a scenario file, except for those of each fault and step."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator, Mapping
 from typing import Any
 

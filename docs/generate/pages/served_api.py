@@ -1,7 +1,5 @@
 """How the Engine API of `serve` differs from that of a real daemon."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 DIFFERENCES = """\

@@ -1,7 +1,5 @@
 """The steps of a scenario's timeline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.scenario.steps import STEPS

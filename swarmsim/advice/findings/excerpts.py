@@ -4,8 +4,6 @@ The text is built from the parsed data before variables are substituted. A raw l
 or in another key on the same line. A value is shown only if its key is listed as harmless, and is `…` otherwise.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

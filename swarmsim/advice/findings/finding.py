@@ -1,7 +1,5 @@
 """Defines a `Finding`: one finding as the user sees it, with its sentence, its lines of the file and its fixes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import StrEnum

@@ -3,8 +3,6 @@
 `others` describes the nodes of each such shape, as in `Finding.tried_on`. No heading claims more than those nodes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.scenario.loader import Scenario

@@ -1,7 +1,5 @@
 """Joins findings that say the same about several services."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

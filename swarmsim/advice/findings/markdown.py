@@ -1,7 +1,5 @@
 """Formats findings as GitHub-flavored Markdown, for a comment on a pull request or the summary of a CI job."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

@@ -3,8 +3,6 @@
 A baseline records them and gets committed, so they are only numbers, Docker's keywords and yes-or-no facts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Orders the findings of `plan` and `survive`, worst first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import IntEnum, auto
 

@@ -1,7 +1,5 @@
 """Formats findings as SARIF 2.1.0, which code review tools show on the lines of the stack file."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Formats findings for the terminal, in the style of cargo and ruff: one block for each finding."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.blocks import block_lines, join_sections, margin_of, one_line, paragraph

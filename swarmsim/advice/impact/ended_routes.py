@@ -4,8 +4,6 @@ Traefik's swarm provider reads only the labels of services, and its docker provi
 options name neither, the swarm provider is assumed.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple

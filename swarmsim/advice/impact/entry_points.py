@@ -1,7 +1,5 @@
 """Gives the impact of a run on an entry point. It applies `history.paths` to the forecasts in `services`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import partial

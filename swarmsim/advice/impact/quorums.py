@@ -1,7 +1,5 @@
 """Measures the downtime of a clustered application, such as etcd, which is up while most of its members are up."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from swarmsim.analysis.history import History

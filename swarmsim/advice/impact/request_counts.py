@@ -6,8 +6,6 @@ A request to the port of a proxy such as Traefik could be for any of its routes,
 A proxy without a container sends no requests, but its users still do. Those requests count as lost.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

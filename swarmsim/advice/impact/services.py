@@ -5,8 +5,6 @@ for a swarm that goes on: they were, or Docker will start the missing ones witho
 run ends during a long restart delay, or between two containers of a crash loop.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache, partial

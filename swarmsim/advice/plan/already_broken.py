@@ -4,8 +4,6 @@ A service that is down already passes a limit only if Docker's rules repair it. 
 migration, is not down.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Lists what a plan cannot know, and what it assumes instead. Each sentence says how the real deploy could differ."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 

@@ -7,8 +7,6 @@ Docker does not record who changed a service. A change counts as manual if the s
 file has the earlier value, or if the image differs from the one that the last deploy named.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Says what `docker stack deploy --detach=false` does for a plan, and warns if it can wait forever."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from swarmsim.advice.findings.finding import Finding

@@ -5,8 +5,6 @@ turn, and reports an error only for a paused update or a paused rollback. It is 
 the tasks fail, and otherwise waits until all tasks have run for the `monitor` period, also those of a rollback.
 """
 
-from __future__ import annotations
-
 from swarmsim.analysis.history.services import ServiceHistory
 from swarmsim.api.specs import (
     Global,

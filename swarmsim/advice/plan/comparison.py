@@ -1,7 +1,5 @@
 """Compares the new stack files with the running stack: the part of a plan that needs no simulation."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace

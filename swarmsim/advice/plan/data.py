@@ -1,7 +1,5 @@
 """Reports the data that a deploy loses or leaves behind, as the modules of `workload` decide."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial

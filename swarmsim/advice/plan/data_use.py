@@ -3,8 +3,6 @@
 `data.py` answers the question before these: whether the new container finds the old files at all.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Turns a plan into its errors, warnings and notes. Any error makes `swarmsim plan` exit with 1."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -4,8 +4,6 @@ A diff is offered only if its finding goes away, and nothing else becomes an err
 Otherwise the finding says why it has no fix.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple

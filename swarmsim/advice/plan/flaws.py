@@ -1,7 +1,5 @@
 """Reports the flaws that the file itself shows in the services that a deploy changes (see `workload/flaws.py`)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

@@ -5,8 +5,6 @@ stack file that was added since then is planned as new, unless another one was d
 asks for `--from`. A file that git cannot read is an error, and never counts as missing.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -4,8 +4,6 @@ Unlike `swarmsim import`, this keeps every value of a spec, because a changed pa
 values stay in memory.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any

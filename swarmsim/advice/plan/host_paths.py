@@ -3,8 +3,6 @@
 Docker's client makes a relative path absolute, starting from the folder of the stack file. Our specs keep it relative.
 """
 
-from __future__ import annotations
-
 import filecmp
 import os
 import posixpath

@@ -1,7 +1,5 @@
 """Finds the changes in a stack file that `docker stack deploy` accepts, but does not apply."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from ipaddress import ip_network

@@ -6,8 +6,6 @@ Without `--from-env` or `--from-env-file`, a service whose image has an untracke
 unless the variable is unset and defaults to a version. Other variables are assumed to be the same as before.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence

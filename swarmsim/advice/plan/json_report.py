@@ -35,8 +35,6 @@ unreachable only while it is down.
 - `assumptions`, `warnings`: sentences. `not_checked`: phrases.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.advice.findings.finding import Finding

@@ -1,7 +1,5 @@
 """Builds the findings of a plan, with the lines of the stack file that they point at."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Any
 

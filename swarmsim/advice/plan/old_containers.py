@@ -8,8 +8,6 @@ If the deploy keeps a service's containers, working new settings correct the old
 describe the nodes, so they always come from the new files.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Defines a `Plan`: the comparison of the two versions of a stack, with the results of simulating the deploy."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 from functools import cached_property

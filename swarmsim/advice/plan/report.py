@@ -1,7 +1,5 @@
 """Formats a plan for the terminal and as Markdown: the changes, the findings, the assumptions and the verdict."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Reports the requests that a deploy loses: as counted with `--request`, or else as a proxy's settings imply."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level

@@ -7,8 +7,6 @@ Before the services, the client prunes, and then deploys networks, secrets and c
 refused, no service is created or updated.
 """
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

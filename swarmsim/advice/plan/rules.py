@@ -1,7 +1,5 @@
 """Lists the kinds of finding that a plan can have (docs/reference/findings.md)."""
 
-from __future__ import annotations
-
 from typing import Literal, NamedTuple
 
 from swarmsim.advice.findings.finding import Basis

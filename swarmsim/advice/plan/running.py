@@ -1,7 +1,5 @@
 """Defines the starting point of a plan: the stack as it runs before the deploy."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import reduce

@@ -1,7 +1,5 @@
 """Builds the specs with which a deploy is simulated, and fills in what the starting point does not know."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Converts the state of a real swarm for the simulation of a deploy, and decides whether the new specs fail again."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from swarmsim.api.present import CURRENT, Failure, ServiceNow

@@ -4,8 +4,6 @@ The specs are compared in Docker's JSON format, which also has the fields that n
 shows the old and the new value, unless the value could be a secret.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Finds the replaced services whose proxy keeps sending requests to stopped containers, and advises on them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple

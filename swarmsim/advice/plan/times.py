@@ -1,7 +1,5 @@
 """Finds the problems that follow from how long a plan's containers take, or from not knowing that."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Says on which version each service ends if a part of the deploy fails, how to notice that, and how to go back."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from enum import StrEnum
 

@@ -1,7 +1,5 @@
 """Finds the data that a deploy lets two containers write at the same time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

@@ -3,8 +3,6 @@
 No change of the scenario is offered for them. The cause is in the real swarm, and another node would not have the data.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from swarmsim.advice.impact.services import Impact

@@ -1,7 +1,5 @@
 """Lists the assumptions that `survive` makes where a stack file is silent, one line per kind of assumption."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

@@ -17,8 +17,6 @@ none recorded, an outage that is no error is therefore unchanged if the baseline
 also holds without `--fail-on`, where a fix brings out the findings that a worse one had hidden.
 """
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Collection, Iterator, Mapping

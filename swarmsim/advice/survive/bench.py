@@ -3,8 +3,6 @@
 Fixes are always tested on this machine, even with `--dask`, because their override is in a temporary file.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace

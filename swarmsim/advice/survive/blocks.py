@@ -3,8 +3,6 @@
 A *symptom* is the effect of one cause on one service. Symptoms that one sentence can describe share a finding.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import compress, count, takewhile

@@ -1,7 +1,5 @@
 """Lists the changes whose effect on the uptime `survive --mtbf` measures, and judges their harm."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from math import ceil

@@ -7,8 +7,6 @@ turned back into a layout for `workload/data_risks.py`.
 Removing a service, or pinning one for the first time, is no finding.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator, Mapping

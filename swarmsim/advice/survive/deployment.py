@@ -6,8 +6,6 @@ inherit the first six deployments from the main process, and simulate any furthe
 gossip and one without are separate. Runs with `--request`, a registry failure or a single `--failure` are not forked.
 """
 
-from __future__ import annotations
-
 import gc
 import os
 import pickle

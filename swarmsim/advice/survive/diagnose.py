@@ -17,8 +17,6 @@ In `fail-tasks`, only a service that gives up or breaks `--within` is a finding,
 `run --failure NAME` fails whenever `survive --failure NAME` does without further options.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from functools import cached_property
 

@@ -3,8 +3,6 @@
 An error needs evidence (docs/survive.md#errors-and-warnings). `workload/data_risks.py` applies the same rule to data.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.api.specs import FailureAction

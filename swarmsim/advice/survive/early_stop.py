@@ -1,7 +1,5 @@
 """Decides when a run of `survive` can stop early because its outcome will no longer change."""
 
-from __future__ import annotations
-
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED
 from swarmsim.api.values import Micros
 from swarmsim.scenario.loader import Scenario, is_starting_state

@@ -1,7 +1,5 @@
 """Runs `survive` from the stack file to the report: on the given nodes, or else on each shape of swarm."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import partial

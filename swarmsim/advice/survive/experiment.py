@@ -1,7 +1,5 @@
 """Applies changes that a Compose override file cannot express, so that `survive` can measure their effect."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, fields, replace
 from itertools import count

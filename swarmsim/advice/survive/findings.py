@@ -3,8 +3,6 @@
 A *trial* is one run with one failure and one seed. A *finding* is a cause, with a *symptom* for each affected service.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property

@@ -5,8 +5,6 @@ Each cell of the matrix links to the details of its failure, which link to the v
 The pages of the 20 worst runs go into the folder `FILE-runs`, where FILE is the report's name without its extension.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from html import escape
 from urllib.parse import quote

@@ -43,8 +43,6 @@ Times are in seconds, and `null` means never.
 - `fixed`: after `--fix`, the override's `file`, what its `deploy` restarts, and the remaining `findings` and `counts`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

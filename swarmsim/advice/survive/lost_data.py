@@ -1,7 +1,5 @@
 """Finds the data that one trial loses or leaves behind, as `workload/data_risks.py` decides."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

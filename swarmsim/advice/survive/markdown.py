@@ -1,7 +1,5 @@
 """Formats the report of `survive` as GitHub-flavored Markdown, for the summary of a CI job."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.advice.findings import markdown as findings_markdown

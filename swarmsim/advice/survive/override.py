@@ -1,7 +1,5 @@
 """Writes settings as a Compose file that `docker stack deploy -c stack.yml -c FILE` merges over the stack."""
 
-from __future__ import annotations
-
 import io
 from collections.abc import Iterable, Sequence
 from typing import Any

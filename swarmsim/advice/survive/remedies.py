@@ -1,7 +1,5 @@
 """Measures what the fixes for a symptom achieve, and decides whether they are worth offering."""
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Sequence
 from typing import NamedTuple

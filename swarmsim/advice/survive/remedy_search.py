@@ -9,8 +9,6 @@ linear, symptoms of unrelated services can share their runs. That changes the ti
 report marks a time from a shared run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 

@@ -5,8 +5,6 @@ unless it declares that symptom as a trade-off. So is one that is unsafe to depl
 and all seeds. `remedy_search.py` has already tested the fixes one by one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 

@@ -3,8 +3,6 @@
 A *survey* holds the trials of one stack. Each *finding* is a cause, with a *symptom* for each affected service.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Runs and judges the trials of `survive` in parallel. A trial is one run with one failure and one seed."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress

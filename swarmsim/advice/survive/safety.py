@@ -4,8 +4,6 @@ The failure cases test a stack that was deployed with the fixes from the start. 
 restarts a database without a volume, or all members of a cluster at once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Formats the findings of `survive` as SARIF 2.1.0, which code review tools show on the lines of the stack file."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tests how much an update's downtime depends on two assumptions: that containers stop and start quickly."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 A *predicate* is a sentence without its subject, such as `does not come back if its node is lost`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
 from swarmsim.advice.impact.services import Impact

@@ -10,8 +10,6 @@ After `--fix`, each finding that is left is marked `remains`, `trade-off`, `now 
 or `new`. A change for a note, or for a finding that only the other changes bring out, is listed as `also written`.
 """
 
-from __future__ import annotations
-
 import math
 import statistics
 from collections.abc import Sequence

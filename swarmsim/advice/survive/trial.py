@@ -1,7 +1,5 @@
 """Defines the raw results of `survive`. A `Trial` is one failure with one seed; `FailureTrials` has all seeds."""
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace

@@ -7,8 +7,6 @@ or another service needs. The table of failure cases, the HTML matrix and JSON c
 counts as reachable while one replica is, even if its replicas form a cluster.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from swarmsim.advice.impact.services import Impact

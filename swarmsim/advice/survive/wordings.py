@@ -1,7 +1,5 @@
 """Explains each cause of a finding, for the report and for docs/reference/findings.md."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from swarmsim.scenario.compose.findings import Cause

@@ -1,7 +1,5 @@
 """Diagnoses a task that stays in the state New. The allocator gives no reason, except in the leader's log."""
 
-from __future__ import annotations
-
 from collections import Counter
 from ipaddress import ip_network
 from typing import Any

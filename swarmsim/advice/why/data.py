@@ -2,8 +2,6 @@
 else writes it. The roles, the mounts and the versions are judged by `scenario/workload`, as they are for `plan`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Defines what `why` finds out about a service: its problems, each with a cause, an outlook and the next steps."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from enum import StrEnum
 

@@ -4,8 +4,6 @@ The managers see an exit code and an error, but no output, health log or memory 
 next step is the command that shows more, and nothing else is claimed.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Diagnoses a job that has stopped making progress, although its restart policy has not given up."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from swarmsim.advice.findings.finding import Fix

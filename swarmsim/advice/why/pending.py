@@ -1,7 +1,5 @@
 """Diagnoses a task for which the scheduler has found no node, and looks for the smallest change that gives it one."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

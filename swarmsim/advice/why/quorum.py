@@ -1,7 +1,5 @@
 """Diagnoses a swarm whose managers list nothing, from `docker info` on one of them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.advice.findings.finding import Fix

@@ -25,8 +25,6 @@ The codes are `image`, `mount`, `rejected`, `start`, `exit`, `unhealthy` and `ma
 `data-left-behind`, `two-writers`, `split-data`, `node-down`, `no-quorum` and `locked`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any

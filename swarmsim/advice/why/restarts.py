@@ -1,7 +1,5 @@
 """Finds the tasks that a command on a real service replaces, by Docker's rules, so that its harm can be judged."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace

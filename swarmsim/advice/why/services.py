@@ -1,7 +1,5 @@
 """Diagnoses one service of a real swarm: what it really runs, and its problems, worst first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 

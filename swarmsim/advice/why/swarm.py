@@ -1,7 +1,5 @@
 """Holds the real swarm that `why` examines, and finds the problems of its nodes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import cached_property

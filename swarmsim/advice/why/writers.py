@@ -1,7 +1,5 @@
 """Finds out who else writes the data of a well-known program on a real swarm, now or after a step."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

@@ -35,8 +35,6 @@ Two kinds of expectation are about a check, and skip steps 3 to 5. `violates: CH
 turns the check's FAIL into PASS. `convergence: 90s` and `convergence: waived` configure that check, and add no verdict.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from typing import Any, Protocol

@@ -4,8 +4,6 @@ A service can be unusable even though the swarm matches its spec. For example, a
 a restart policy gives up while a database is down, or a new version crashes after its update has completed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.api.states import UPDATE_IN_PROGRESS, UPDATE_PAUSED, TaskState, UpdateState

@@ -10,8 +10,6 @@ The search removes entries by these rules:
 - With more than four entries, not all sets are tried, so that the work grows only linearly.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros

@@ -8,8 +8,6 @@ makes room for an outage or anything worse. If the brief answer is too long by i
 as it ends with what was seen.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from textwrap import shorten
 from typing import NamedTuple

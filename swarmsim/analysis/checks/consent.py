@@ -3,8 +3,6 @@
 An expectation accepts nothing, unless it is about the whole service and names the state in which that service ends.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from enum import Enum, auto
 

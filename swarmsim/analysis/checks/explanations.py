@@ -7,8 +7,6 @@ An explanation describes the first time that the condition broke, but the longes
 limit above 0. Its "For 5.0 s" is a phase's share of the outage, which can be less than the time that the state lasted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from swarmsim.text import count_of, milliseconds

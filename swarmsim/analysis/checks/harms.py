@@ -1,7 +1,5 @@
 """Defines the lasting harm for which the check *harm* fails, as plain data. `judging/harm.py` is that check."""
 
-from __future__ import annotations
-
 from enum import Enum
 from typing import NamedTuple
 

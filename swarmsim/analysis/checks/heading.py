@@ -1,7 +1,5 @@
 """Chooses the text above the figure of a run. It is apart from `plots`, so that it does not need matplotlib."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from swarmsim.text import capitalize_first, join_and

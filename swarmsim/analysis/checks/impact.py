@@ -7,8 +7,6 @@ with fewer replicas. A service's outage is told once, as the longer of its times
 No leader, a paused update and a job that keeps failing are listed apart, because they need an operator.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 from enum import IntEnum, auto
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Defines the outcome of a run: whether the swarm recovered and, if not, why (docs/checks.md#outcomes)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from enum import StrEnum

@@ -22,8 +22,6 @@ For a field of a spec, such as `image`, only the entry that caused the write is 
 # Each function whose name starts with "to_" is the `Relation` for one kind of subject, and `ToSpecField` is that for a
 # field of a spec. What a verb can disturb is defined in `trace.disturbs`.
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Collection, Iterator
 from operator import attrgetter

@@ -1,7 +1,5 @@
 """Lists what the summary of a PASS must mention, because a reader may see only the last line."""
 
-from __future__ import annotations
-
 from swarmsim.api.states import UpdateState
 from swarmsim.text import count_of, join_and
 from .impact import Kind, lasting_states

@@ -1,7 +1,5 @@
 """Describes a finished run as a protocol, so that reports, figures and invariants need not import the runner."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any, Protocol
 

@@ -4,8 +4,6 @@ A row has the periods that were judged, the *gaps* in them in which the conditio
 failure. The judge of each property supplies the first two, so no property has drawing code of its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

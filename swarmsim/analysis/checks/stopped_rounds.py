@@ -1,7 +1,5 @@
 """Says how a runbook left its nodes when a refused step stopped a round."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Sequence
 
 from swarmsim.api.grouping import group_by, group_pairs

@@ -4,8 +4,6 @@ A panel appears if it changes after the deploy, or if it has data and a row is a
 `steady` or the first timeline entry. If nothing changes after it, the deploy is the story.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

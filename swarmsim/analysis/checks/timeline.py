@@ -4,8 +4,6 @@ An entry that did not fire gives UNKNOWN, because the run did not test it. A ste
 scenario expects gives FAIL.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.api.values import Micros

@@ -1,7 +1,5 @@
 """Words the uptimes and outages of a long run, for its verdicts, report, figure and page."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from math import ceil

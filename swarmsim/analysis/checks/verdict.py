@@ -3,8 +3,6 @@
 `binding` builds the input from a scenario, and resolves all names and times. Times are microseconds since 0 s.
 """
 
-from __future__ import annotations
-
 import warnings
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field

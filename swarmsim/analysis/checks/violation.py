@@ -3,8 +3,6 @@
 Code that groups, shrinks or explains violations reads the fields and never the text, so any message can be reworded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any

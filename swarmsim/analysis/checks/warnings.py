@@ -4,8 +4,6 @@ Most are about input that had no effect; `unused*.py` and `missed.py` in `runner
 some of that into verdicts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 

@@ -47,8 +47,6 @@ The checks *raft safety*, *task transitions* and *convergence* read the trace in
 package cannot hide a violation from them.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Callable, Hashable

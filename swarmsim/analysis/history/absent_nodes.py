@@ -3,8 +3,6 @@
 Swarm can do nothing about those, so an expectation on all services does not count them (see `recoveries.py`).
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import NamedTuple
 

@@ -3,8 +3,6 @@
 The answer has every entry that was in force on the nodes concerned, and not one chosen culprit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from swarmsim.trace.events import ContainerExited, FaultStarted

@@ -4,8 +4,6 @@ Unlike `node_views.beliefs`, this needs no `PeersListed` events, and counts as i
 the peer is off has no belief about it.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -4,8 +4,6 @@ That is no outage of any service, but users get no answer. An address is not clo
 another entry point has taken it over.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.trace.application import PathStep, RequestPath

@@ -4,8 +4,6 @@ The constraints are compared with the node objects in the store. There is no exp
 Active meets them all, since the task then waits for something else, such as memory or a port.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.api.constraints import ConstraintError

@@ -19,8 +19,6 @@ service whose containers begin to miss a needed service during its loop shares t
 UNKNOWN if the run ends before any container of a running version has reached the end of its `run` time.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -18,8 +18,6 @@ An entry point has the cause of the last service on its path that is down, or el
 `closed`.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

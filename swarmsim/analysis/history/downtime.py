@@ -30,8 +30,6 @@ For example, w1 crashes at 10 s while three replicas are still starting, which t
 until the other two are up at 22 s, and degraded until the replacement is up.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial

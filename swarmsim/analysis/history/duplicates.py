@@ -1,7 +1,5 @@
 """Finds the periods in which one replica had two containers, as when a node that is marked DOWN keeps running."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.states import NodeState

@@ -5,8 +5,6 @@ absence of heartbeats. Candidacies started by a `campaign` step, a leadership tr
 timeouts. If the trace is ambiguous, no timeout is reported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import zip_longest
 from typing import Any, NamedTuple

@@ -7,8 +7,6 @@ Only jobs and *one-off tasks* are meant to finish. A one-off task is not always 
 job, or has had a `run` time in every version.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import TYPE_CHECKING, NamedTuple
 

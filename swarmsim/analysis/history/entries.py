@@ -1,7 +1,5 @@
 """Tracks the timeline's entries (faults and steps): when each started and ended, and which nodes it affected."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

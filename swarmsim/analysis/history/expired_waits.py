@@ -4,8 +4,6 @@ A replacement waits for the old task to stop, but only for one minute (restart.g
 stop grace period is. This applies to a `stop-first` update, and to a task that is moved off its node.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from swarmsim.api.states import NodeState, TaskState

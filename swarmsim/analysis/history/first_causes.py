@@ -9,8 +9,6 @@ all replicas on one node    the entry hit a node that had all replicas
 all replicas at once        the entry hit several nodes, or the containers themselves
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Tracks versions of an image that share a name: which services got a new digest, and which digest each task runs."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from swarmsim.trace.events import ServiceChanged, TagFollowed

@@ -17,8 +17,6 @@ With `swarm: none`, the time before the first leader does not count. The metric 
 `leader: any` ask only whether a manager believes that it leads, but a PASS of the latter then has a caveat.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import pairwise, permutations
 from typing import TYPE_CHECKING, NamedTuple

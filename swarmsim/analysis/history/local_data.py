@@ -7,8 +7,6 @@ Read-only mounts, tmpfs volumes and the host's own files, such as sockets, /etc,
 data. NFS, CIFS, Ceph and FUSE volumes, and those with a driver other than `local` or `local-persist`, count as shared.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros

@@ -3,8 +3,6 @@
 A log counts as it is on the disk, so a server that is off keeps its log, and what it last knew to be committed.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros

@@ -1,7 +1,5 @@
 """Tracks each server's Raft log over time: when each entry was written, applied, committed, overwritten or removed."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Decides which runs are *long*, and gives the uptimes with which their reports and figures begin."""
 
-from __future__ import annotations
-
 from math import log
 
 from swarmsim.api.values import UNITS, Micros

@@ -5,8 +5,6 @@ is read from `ManagersListed`, which has the API's answer. Faults and connection
 for that event before its first record, as in an older trace, and can then be up to three seconds early.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from swarmsim.api.values import Micros

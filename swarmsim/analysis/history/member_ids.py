@@ -4,8 +4,6 @@ The trace names members by host, but a host that joins again becomes a new node 
 identified by the node id that its host had when the member was added.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.states import NodeRole
 from swarmsim.trace.events import NodeChanged
 from .members import ConfigurationEvent, LatestMembership

@@ -4,8 +4,6 @@ A manager that leaves with `--force`, or loses its disk, does not notify the oth
 until it is demoted or removed, even if its host has joined again.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection
 from typing import NamedTuple

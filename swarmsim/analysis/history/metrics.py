@@ -1,7 +1,5 @@
 """Defines the metrics by which `swarmsim sweep` and `swarmsim diff` compare runs (docs/reference/metrics.md)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from math import nan
 from typing import NamedTuple

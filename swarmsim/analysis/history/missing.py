@@ -13,8 +13,6 @@ Each period is charged to the obstacle whose end let the recovery go on, which o
 - A container that hangs counts as stopping once it is unhealthy.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Iterator, Sequence

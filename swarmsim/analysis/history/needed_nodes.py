@@ -10,8 +10,6 @@ removed, leaves the swarm, or no longer meets the constraints. If its host joins
 A node that a command gives back to the service is vacant at once if it is still DOWN.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from itertools import takewhile

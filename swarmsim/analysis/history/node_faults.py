@@ -1,7 +1,5 @@
 """Finds the timeline entries that keep nodes from working at a given time, without searching all entries of a year."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator
 

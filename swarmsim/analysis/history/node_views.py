@@ -4,8 +4,6 @@ Each value is a word of the scenario language, or else words that say why none o
 while the managers store it, and it has neither left nor lost its swarm state. A frozen node is not *running*.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection
 from functools import partial

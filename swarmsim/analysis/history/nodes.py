@@ -4,8 +4,6 @@ Raft membership is tracked from each server's own point of view. A server is a m
 leader until it applies a configuration that excludes it, or until its manager stops.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterable
 from enum import StrEnum

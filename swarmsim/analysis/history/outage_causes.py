@@ -5,8 +5,6 @@ The first is the timeline entry to which the recorded causes of the first loss l
 phase of at least a second is listed too if it is due to a further entry, or if there was no leader or no suitable node.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from itertools import pairwise
 from typing import NamedTuple

@@ -4,8 +4,6 @@ The cause is the one that has the most of the outage's time down (see `down_caus
 still down at the end. If the service was only degraded, it is the verb of the entry that took the replica.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from typing import NamedTuple
 

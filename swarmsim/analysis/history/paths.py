@@ -4,8 +4,6 @@ An entry point's *path* lists the services that a request needs. The entry point
 It is also unreachable while one of them is, unless its requests never cross the overlay network.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from swarmsim.trace.application import PathStep

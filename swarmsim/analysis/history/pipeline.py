@@ -1,7 +1,5 @@
 """Traces each task through the stages of the control plane, from the write of its service to its container's exit."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Mapping
 from operator import attrgetter

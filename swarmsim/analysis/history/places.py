@@ -6,8 +6,6 @@ the store, whatever that node's state, or still has a container. A node without 
 there is no place at all, the count is 0.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple

@@ -3,8 +3,6 @@
 Only a Raft-only cluster has such values. A log counts as it is on the disk, so a server that is off keeps its values.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 
 from swarmsim.trace import events

@@ -7,8 +7,6 @@ stopped. If a refresh gets no answer, the list stays unchanged.
 Whether the proxy uses the virtual IP instead is decided once, when the client starts. Its list is up to date then.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from typing import NamedTuple
 

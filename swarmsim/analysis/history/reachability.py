@@ -5,8 +5,6 @@ An edge from `a` to `b` means that `a` can reach the port on `b`, by the rules o
 networkx takes longer to import than most runs take, so it is imported only when a graph is built.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 

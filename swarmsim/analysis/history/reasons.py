@@ -1,7 +1,5 @@
 """Defines the reasons why a replica is or is not available, and picks the reason for a task that does not answer."""
 
-from __future__ import annotations
-
 from enum import Enum
 from typing import NamedTuple
 

@@ -23,8 +23,6 @@ that a global service no longer needs (see `needed_nodes`), unless the service n
 comes back from DOWN, or is needed again while it is DOWN, its replica of a global service counts as lost again.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable
 from heapq import heappop, heappush

@@ -4,8 +4,6 @@ A write *stalls* if it is not committed promptly, or not in its own term. A foll
 that are old, or that were written while it was off or cut off. Ordinary commits are neither.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import NamedTuple
 

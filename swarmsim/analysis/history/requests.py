@@ -16,8 +16,6 @@ After a request has timed out on an idle connection, the next one opens a new co
 than the idle limit times out too.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import pairwise

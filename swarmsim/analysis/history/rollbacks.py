@@ -1,7 +1,5 @@
 """Explains a rollback that left a service's tasks as they were, because Swarm keeps only one previous spec."""
 
-from __future__ import annotations
-
 from swarmsim.api.states import UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.text import format_seconds

@@ -19,8 +19,6 @@ is unreachable only if one working node reaches none of them. A node reaches its
 is *starting*: it started after a task, and their nodes have not exchanged routes yet, but will within 5 s of its start.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import NamedTuple
 

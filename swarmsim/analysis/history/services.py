@@ -13,8 +13,6 @@ its container waits to become healthy serves only if its node still adds it to t
 does.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from heapq import heappop, heappush

@@ -1,7 +1,5 @@
 """Reads from the trace which setting of a service took a replica away, kept it away, or let a failed release stay."""
 
-from __future__ import annotations
-
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.trace.events import TaskNotPlaced
 from . import History

@@ -4,8 +4,6 @@ A server that ignores a request records nothing at that time, so the reason come
 the terms. If none of them explains the silence, no reason is given.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ fields that changed, because each field has one owner in SwarmKit. A write that 
 other evidence is credited to the store.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import IntEnum, StrEnum, auto
 from typing import Any, NamedTuple

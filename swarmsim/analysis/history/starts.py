@@ -13,8 +13,6 @@ For the time unreachable, a task also counts as missing if it becomes available 
 finished (see `replicas`) has not died. Only the first interruption of each start can begin an outage.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Represents a value that changes at discrete points in simulated time, and periods of that time."""
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Tracks every stored version of each task, and the node on which its container actually runs."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any

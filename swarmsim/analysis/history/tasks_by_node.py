@@ -7,8 +7,6 @@ A container is `STOPPING` from its SIGTERM on, which may come long after the man
 signal is recorded with the exit. Without it, the first assignments that can tell the node to stop the task count.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from enum import IntEnum
 from functools import cache

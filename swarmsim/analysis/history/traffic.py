@@ -1,7 +1,5 @@
 """Reads the state that determines a request's result from the trace: load balancers, containers, hosts and links."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable
 from dataclasses import field

@@ -1,7 +1,5 @@
 """Says why each node cannot take a replica that has none. Docker's error only counts the nodes."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from enum import StrEnum
 from typing import TYPE_CHECKING, NamedTuple

@@ -4,8 +4,6 @@ An entry point is down while its requests get no answer (see `paths` and `closed
 The uptime of the managers is the share in which a leader can commit (see `leaderless`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from decimal import ROUND_FLOOR, Decimal
 from typing import TYPE_CHECKING, NamedTuple

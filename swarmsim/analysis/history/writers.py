@@ -5,8 +5,6 @@ same everywhere, but is checked only if the service should have a single writer 
 shared volume are assumed to be designed for that.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -1,7 +1,5 @@
 """Answers whether the swarm was undisturbed. Each invariant states only what disturbs it, and how long it waits."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from enum import IntFlag, auto

@@ -3,8 +3,6 @@
 The *probe* is the last entry of a generated scenario. It creates a service to test whether the swarm still works.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator
 from dataclasses import replace

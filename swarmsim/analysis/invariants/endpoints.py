@@ -1,7 +1,5 @@
 """Checks at the end of a run that the load balancers list all running containers, and none that have exited."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.api.objects import Task

@@ -3,8 +3,6 @@
 This repeats the scheduler's filters on purpose, so that a mistake in the scheduler's own bookkeeping is detected.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any, cast

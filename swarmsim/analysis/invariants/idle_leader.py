@@ -1,7 +1,5 @@
 """Recognizes the periods in which the leader could write but does not, so that it cannot have work in its queues."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from swarmsim.api.values import Micros

@@ -1,7 +1,5 @@
 """Finds the networks that a new leader could not restore, because it gave their subnet or VXLAN id to ingress."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from ipaddress import ip_network
 

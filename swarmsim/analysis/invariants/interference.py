@@ -1,7 +1,5 @@
 """Finds actions of a user's orchestrator that explain a problem: it has changed a node, or is moving a task."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import pairwise

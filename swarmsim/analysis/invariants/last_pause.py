@@ -4,8 +4,6 @@ The command may hide these problems: the next message often compensates for a lo
 component that is idle by mistake.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.api.states import NodeState, UpdateState

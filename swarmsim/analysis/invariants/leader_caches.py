@@ -3,8 +3,6 @@
 An incorrect record only causes harm when a node or a subnet is nearly full, which most runs never reach.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Checks that old tasks, addresses, subnets and ports have been released by the end of a run."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

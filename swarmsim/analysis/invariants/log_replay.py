@@ -1,7 +1,5 @@
 """Checks that the leader's log holds the changes that produced its store, and refuses indexes beyond its end."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.errors import ApiError

@@ -3,8 +3,6 @@
 The first violation that a built-in monitor finds ends the run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 Such a scenario still runs. Its own checks are excused, but it fails if it breaks an invariant or a rule of safety.
 """
 
-from __future__ import annotations
-
 from swarmsim.components.loader import base_of, name_of, user_attributes
 from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.manager.orchestrator.custom import Orchestrator

@@ -1,7 +1,5 @@
 """Extends `RunResult` with the simulated cluster, which the invariants inspect."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any, Protocol
 

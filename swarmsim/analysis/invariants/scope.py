@@ -13,8 +13,6 @@ Besides the rules in docs/components.md#how-a-component-is-judged:
 - A run that ends without a replica or a node for a waived reason is unsatisfiable (`declared-by-component`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Provides the state of a run at one point in time, with the queries that are used to explain a problem."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property, partial

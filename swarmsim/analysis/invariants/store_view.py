@@ -1,7 +1,5 @@
 """Mirrors the store's objects as of the latest event, because events carry neither addresses nor whole specs."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable
 from typing import Any

@@ -9,8 +9,6 @@ never just unsatisfiable: it is the limitation `update-misses-failure` where Swa
 otherwise a violation.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from ipaddress import ip_network
 from itertools import filterfalse

@@ -6,8 +6,6 @@ until all slots are done, and then measures the monitor period up to that later 
 time nor the number of outdated slots, so each rule is checked with the bound that favors the updater.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 

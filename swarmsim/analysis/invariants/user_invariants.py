@@ -1,7 +1,5 @@
 """Runs an invariant that a user has written, and turns its first violation into a verdict."""
 
-from __future__ import annotations
-
 import sys
 import traceback
 from collections.abc import Callable, Iterable

@@ -20,8 +20,6 @@ An expectation that fails in every run without the components may describe their
 cleared, and the report only shows their last write or decision.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import product

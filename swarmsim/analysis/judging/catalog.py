@@ -1,7 +1,5 @@
 """Lists every kind of verdict and every built-in invariant, for `swarmsim list` and the reference."""
 
-from __future__ import annotations
-
 import inspect
 from typing import NamedTuple
 

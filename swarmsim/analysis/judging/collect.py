@@ -5,8 +5,6 @@ that lasts until the end. If no limitation explains it, it is a violation with `
 is otherwise not judged.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Names the commits of a run by what they change, so that a saved crash point finds its write at any time."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any, NamedTuple
 

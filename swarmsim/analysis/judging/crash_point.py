@@ -7,8 +7,6 @@ to differ earlier. Invariants are never excused, and the safety of Raft only for
 through the limitation `demoted-manager-rejoins`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple

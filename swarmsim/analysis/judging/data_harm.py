@@ -1,7 +1,5 @@
 """Finds the harm to data in a run. The rules in `scenario/workload` decide what is an error, as they do for `plan`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from copy import copy
 from dataclasses import replace

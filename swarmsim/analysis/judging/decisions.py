@@ -1,7 +1,5 @@
 """Describes a decision of a user's component. A write is described by what it changed."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.api.states import TaskState

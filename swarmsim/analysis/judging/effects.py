@@ -4,8 +4,6 @@ An effect that comes less often than in the undisturbed run is a difference. Com
 both cause an effect and record it in one step.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import NamedTuple

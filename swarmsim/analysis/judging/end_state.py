@@ -7,8 +7,6 @@ and how often a job has run. The swarm with its settings is one of the objects. 
 The user's *logic* is her orchestrators, and any program that acted on the swarm.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from enum import Enum

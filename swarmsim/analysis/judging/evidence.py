@@ -7,8 +7,6 @@ Nine of the ten runs are varied in this way, by up to 2 s. `explore` counts them
 failure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from functools import cached_property

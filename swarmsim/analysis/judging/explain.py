@@ -5,8 +5,6 @@ too. It is *not judged* if the run was too short to tell. Otherwise it remains a
 *waive* kinds of violation, and a user's command that reports failure after a generated fault is *excused*.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Makes texts comparable between runs although they contain a generated ID, a time or a random value."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Hashable, Mapping

@@ -4,8 +4,6 @@
 reports, and words the verdict.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from ..checks import FAIL, PASS, UNKNOWN, ScenarioBinding, Verdict

@@ -1,7 +1,5 @@
 """Finds the outages that will not end by themselves, whichever instant the run ends at."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from swarmsim.api.values import format_duration

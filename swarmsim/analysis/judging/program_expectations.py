@@ -3,8 +3,6 @@
 An interruption delays a program and shifts its cycle. Neither may fail an expectation, but what it writes can.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 

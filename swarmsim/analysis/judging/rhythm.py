@@ -4,8 +4,6 @@ Such a program has no end state, and an interruption shifts its cycle. So the la
 they must have the same changes, at the same intervals, and pass through the same states.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """The check *same end*: a run with a crash point ends in the same state as without it (docs/crash-points.md)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from itertools import pairwise

@@ -3,8 +3,6 @@
 A spec is a dataclass or Docker's JSON, because each of the two reports uses its own names for the fields.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import fields, is_dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Derives the final verdicts of a run from the verdicts of its checks and from its `Judgement`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

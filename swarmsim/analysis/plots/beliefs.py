@@ -1,7 +1,5 @@
 """Draws a row for each node that gossip had doubts about, with the other nodes stacked by what they believed."""
 
-from __future__ import annotations
-
 from matplotlib.axes import Axes
 from matplotlib.collections import PolyCollection
 

@@ -5,8 +5,6 @@ panel with the labels: a bar for an entry that lasts, and a marker for an instan
 their labels never do.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

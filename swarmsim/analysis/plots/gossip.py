@@ -1,7 +1,5 @@
 """Draws how the address of one task spreads from node to node."""
 
-from __future__ import annotations
-
 from matplotlib.axes import Axes
 from matplotlib.ticker import MaxNLocator
 

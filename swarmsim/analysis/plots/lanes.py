@@ -5,8 +5,6 @@ host is off, and no bar means that it is not a Raft member. Two full bars at the
 terms, one of which has not noticed yet. A dashed line under a lane marks a fault on that manager's links.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ A column has one index or, if the logs are too long, a range of indexes that eac
 So a fold never hides where a log ends, differs from another, or stops being committed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Sequence
 from itertools import groupby
 from typing import NamedTuple

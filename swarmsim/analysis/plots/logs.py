@@ -4,8 +4,6 @@ An index has the same column in every row and at every moment. The moments form 
 The axes count in inches from their top left corner, and all other lengths are in *rows*: multiples of a row's height.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import accumulate
 from math import ceil

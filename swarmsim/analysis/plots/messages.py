@@ -1,7 +1,5 @@
 """Draws the sequence diagram of a run. `runner/messages` makes its rows."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.api.values import Duration, Micros

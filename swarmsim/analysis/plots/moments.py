@@ -1,7 +1,5 @@
 """Finds the moments at which the logs are drawn: those that a user names, or those that show how the logs differed."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Shortens host names and lists of hosts so that they fit into a figure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from ..history import History

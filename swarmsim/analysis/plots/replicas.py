@@ -4,8 +4,6 @@ The outages come from `history.downtime`. If there are many services, only those
 get a strip, and the others are counted.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple

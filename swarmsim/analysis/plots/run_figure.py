@@ -4,8 +4,6 @@ The panels show what changed after `steady`, or what an expectation is about. If
 compresses that end. A figure does not show settings or gossip's probes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from math import inf

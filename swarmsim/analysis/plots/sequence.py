@@ -4,8 +4,6 @@ Time runs downwards, in order but not to scale. A message starts in its row, and
 it arrived. One that was lost, or that reached a node which was off, ends in a cross. A line's color is its node's role.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from itertools import pairwise
 from math import atan2, degrees

@@ -1,7 +1,5 @@
 """Holds a sequence diagram as plain data, which `sequence.draw` turns into a figure."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import Literal, NamedTuple

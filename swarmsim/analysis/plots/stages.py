@@ -1,7 +1,5 @@
 """Draws how long each stage took for one task. A stage that writes to the store ends when Raft commits the write."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from matplotlib.axes import Axes

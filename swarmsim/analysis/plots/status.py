@@ -3,8 +3,6 @@
 A mark has an outline, so it is visible however short its period is. The height of an outage shows its length.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import inf
 

@@ -4,8 +4,6 @@ A figure is about 1,000 dots wide. `downsample` drops changes that are less than
 hours costs no more to draw than one of three minutes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ height, hatch, word or marker repeats it. The font is matplotlib's bundled DejaV
 outlines, so a figure is byte-for-byte the same on every computer.
 """
 
-from __future__ import annotations
-
 import io
 from collections.abc import Callable, Sequence
 from functools import cache, wraps

@@ -5,8 +5,6 @@ several lines, or a heat map if both dimensions have at least three values. Ever
 that never recovered. Uptimes are always drawn as distributions.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from itertools import chain, product

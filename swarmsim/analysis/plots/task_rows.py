@@ -4,8 +4,6 @@ The trace has a write at the time of its commit, which is also when the next sta
 time of its own, so it is drawn with its write.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.api.states import TaskState

@@ -7,8 +7,6 @@ node have their own row, with the scheduler's reason. In a large cluster, the no
 lasting change of status share one row.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Sequence

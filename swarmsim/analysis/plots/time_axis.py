@@ -1,7 +1,5 @@
 """Draws the time axis, in seconds or, for long runs, in minutes, hours or days."""
 
-from __future__ import annotations
-
 from math import ceil, isfinite
 
 from matplotlib.axes import Axes

@@ -4,8 +4,6 @@ A plain line works in both directions, and an arrow in one direction only. Manag
 circles. In a large cluster, hosts that the partitions affect in the same way are drawn as one symbol.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from math import cos, pi, sin
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 Unlike the other panels, this one goes on after a break of the time axis, where the rest of the run is compressed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from matplotlib.axes import Axes

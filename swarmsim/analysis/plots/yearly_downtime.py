@@ -1,7 +1,5 @@
 """Draws the figure of a sweep with faults at a rate: each variant's downtime in a year, divided by its causes."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from math import inf

@@ -3,8 +3,6 @@
 Nothing is worded here. The other parts, such as a verdict that passed, follow from the verdicts and the events.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 Finds the event that led to that state, and follows its causes back to a fault, a step or the start of the run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from itertools import takewhile
 

@@ -5,8 +5,6 @@ agent acts, the restart delay before a replacement starts, and the election time
 shown with its effect: which nodes are cut off, and which managers keep the quorum.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator

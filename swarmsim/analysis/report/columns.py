@@ -6,8 +6,6 @@ node is off. Lines are at most 100 characters wide. The module also wraps text a
 If there are too many nodes, the managers come first, then the nodes that the file names. `+N` counts the others.
 """
 
-from __future__ import annotations
-
 import re
 import shutil
 import sys

@@ -5,8 +5,6 @@ line. Instead, the events that an operator would notice are paired by kind and s
 counterpart in the other run, or if its counterpart has other details or is more than `TOLERANCE` away.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Hashable, Iterator
 from itertools import zip_longest

@@ -3,8 +3,6 @@
 For example, a service may end rolled back, paused, in two versions or with too many tasks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.api.grouping import group_pairs

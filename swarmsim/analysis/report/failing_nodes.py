@@ -1,7 +1,5 @@
 """Describes the nodes that could not start a task or stop a container, and the command that shows it in Docker."""
 
-from __future__ import annotations
-
 from swarmsim.api.grouping import group_pairs
 from swarmsim.text import count_of, join_and, with_short_digests
 from swarmsim.trace.events import ContainerNotKilled, NodeFailedTask

@@ -1,7 +1,5 @@
 """Explains each verdict that did not pass. `run`, `test`, JUnit and the pytest plugin all print these blocks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Any, NamedTuple

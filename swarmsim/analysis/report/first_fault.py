@@ -1,7 +1,5 @@
 """Suggests a first fault for a run that had none."""
 
-from __future__ import annotations
-
 from swarmsim.machine import SECOND
 from swarmsim.trace.events import FaultStarted, HostCrashed
 from ..checks.result import RunResult

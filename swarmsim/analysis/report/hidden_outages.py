@@ -8,8 +8,6 @@ A report mentions a period of at least 5 s that is most of its outage, and any p
 an orderly stop, and the detection of a failure that then stays visible.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from itertools import groupby

@@ -1,7 +1,5 @@
 """Describes versions of an image that have the same name but different digests."""
 
-from __future__ import annotations
-
 from swarmsim.text import join_and, join_commas, with_short_digests
 from ..history import History
 

@@ -3,8 +3,6 @@
 The facts and sentences come from the modules that write the report, but no list is cut short.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any
 

@@ -5,8 +5,6 @@ the data that a slot's task left behind when it moved. The trace has no mounts, 
 each container was started.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator, Mapping

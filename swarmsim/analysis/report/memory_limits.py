@@ -3,8 +3,6 @@
 The scheduler counts only reservations, so the placement is correct, but the containers may grow until the node is full.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import Any

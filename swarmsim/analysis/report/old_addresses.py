@@ -1,7 +1,5 @@
 """Describes the old addresses that a swarm still uses after `change_address`: who uses each one, and the repair."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from swarmsim.api.states import NodeState

@@ -1,7 +1,5 @@
 """Formats the outcome of one run, or a tally of the outcomes of many runs (docs/checks.md#outcomes)."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 
 from swarmsim.api.grouping import group_by

@@ -5,8 +5,6 @@ the checks that passed, Docker's tables, and the rest of the timeline. All facts
 `swarmsim.analysis.history`. Sections that a quiet PASS omits are imported on demand.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable, Sequence
 from functools import partial

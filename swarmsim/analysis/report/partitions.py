@@ -5,8 +5,6 @@ needs a connection to one of those managers. On the other ports, the hosts outsi
 `trace.partitions`). `m1↔m3` means that the two have no direct link, and `m1→m3` that only m3 can connect to m1.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from swarmsim.api.values import Micros

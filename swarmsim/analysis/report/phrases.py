@@ -1,7 +1,5 @@
 """Formats the small phrases that reports have in common: counts and labels."""
 
-from __future__ import annotations
-
 
 def for_count(count: int, singular: str, plural: str) -> str:
     """Return the form of a word that agrees with the count."""

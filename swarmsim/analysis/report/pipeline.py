@@ -4,8 +4,6 @@ A row with a Raft index is a write to the store, at the time of its commit. The 
 that an agent reported in each 100 ms, so some states are never written.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.text import format_names, format_timestamp, natural_key, suggest, with_short_digests, wrap

@@ -1,7 +1,5 @@
 """Shows the in-memory state of each Raft server of a live cluster: its role, term, vote and log."""
 
-from __future__ import annotations
-
 from itertools import groupby
 from typing import TYPE_CHECKING, NamedTuple
 

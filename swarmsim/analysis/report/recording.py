@@ -7,8 +7,6 @@ A crash is the mark `stop-node`, and its end is `start-node`. The field `how` is
 an engine that shut down cleanly. A step is marked before it takes effect.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

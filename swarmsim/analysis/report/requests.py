@@ -1,7 +1,5 @@
 """Formats the table of simulated clients and the results of their requests, which `history.requests` counts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.api.values import format_duration

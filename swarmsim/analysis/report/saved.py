@@ -1,7 +1,5 @@
 """Writes the result of a run to its trace file, and reads the result back. Older or truncated files have no result."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace

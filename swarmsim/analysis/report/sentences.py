@@ -8,8 +8,6 @@ If a stage of the control plane (API, orchestrator, allocator, scheduler, dispat
 template has no subject. The stage is put in front of it, as in "the scheduler assigns web.2 to w2".
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from enum import Enum

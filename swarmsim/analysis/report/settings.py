@@ -12,8 +12,6 @@ names the settings of both. An image is pulled while its task is held back, and 
 off.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """Names the managers that are still stopped by an error at the end of a run, such as a full disk or a corrupt log."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from swarmsim.api.states import NodeRole

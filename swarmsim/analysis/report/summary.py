@@ -3,8 +3,6 @@
 The tables come from `tables`, and are reduced to the notable rows, because thousands of similar rows help no reader.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Container, Iterable, Mapping, Sequence
 

@@ -6,8 +6,6 @@ counts from the commit that wrote its status, up to 100 ms after the agent's own
 in host mode are not shown, because they are not in the trace.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple

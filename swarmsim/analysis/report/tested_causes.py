@@ -5,8 +5,6 @@ without any entry. It leaves out a removal after which the file needs another ed
 failure that only one seed has.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import ceil
 from typing import Any, NamedTuple

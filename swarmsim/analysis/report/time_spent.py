@@ -1,7 +1,5 @@
 """Says where the time of an outage, a create or a scale-up went, in parts that add up."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from math import ceil
 from typing import NamedTuple

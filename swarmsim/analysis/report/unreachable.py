@@ -1,7 +1,5 @@
 """Describes the services that were unreachable for longer than they were down (docs/measures.md#unreachable)."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.api.values import Micros

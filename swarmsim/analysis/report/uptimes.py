@@ -3,8 +3,6 @@
 Times are rounded down. Services share a row if they went down at the same times, and for as long.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 

@@ -3,8 +3,6 @@
 Without `--all`, up to eight verdicts get a line each.
 """
 
-from __future__ import annotations
-
 from swarmsim.text import count_of
 from ..checks.conclusion import answering_pass, describe_pass, expectations_of
 from ..checks.result import RunResult

@@ -1,7 +1,5 @@
 """Formats verdicts as aligned lines of state, name and observation, with the details below each."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

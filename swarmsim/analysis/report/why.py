@@ -9,8 +9,6 @@ failure. For a service with too few available replicas, it groups the missing on
 causes for one replica of each of the first five groups.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from swarmsim.blocks import block_lines

@@ -33,8 +33,6 @@ shortest. A strip has at most 150 marks. With more outages, it keeps the longest
 others. The lanes below the cluster show every outage of a service, and also when it was degraded.
 """
 
-from __future__ import annotations
-
 from .html import Page, page, page_of_trace
 
 __all__ = ["Page", "page", "page_of_trace"]

@@ -5,8 +5,6 @@ previous one. Frequent texts are stored once, in `strings`, and referred to by i
 animated view of the cluster.
 """
 
-from __future__ import annotations
-
 import json
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Mapping, Sequence

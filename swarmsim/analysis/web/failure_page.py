@@ -1,7 +1,5 @@
 """Builds the HTML report for a run of a programming lab."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.api.values import Micros

@@ -9,8 +9,6 @@ the timeline. A trace without verdicts still shows violations of Raft safety and
 prove them.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import b64encode

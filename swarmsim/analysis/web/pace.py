@@ -1,7 +1,5 @@
 """Chooses the viewer's initial playback speed, and how much time its axis shows."""
 
-from __future__ import annotations
-
 from swarmsim.machine import SECOND
 from swarmsim.world.cluster import ClusterDescription
 

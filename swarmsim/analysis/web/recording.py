@@ -19,8 +19,6 @@ A run keeps no recording, so writing a report repeats the run, unless it has ove
 events, or was stopped early from Python. The picture then says so, and shows roles, votes and logs from the trace.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from heapq import heappop, heappush

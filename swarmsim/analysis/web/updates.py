@@ -4,8 +4,6 @@ An increment has the shape of `data.run_data`, without the parts that need a pas
 on what has happened since the last increment, and hardly at all on the length of the run.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Trace

@@ -4,8 +4,6 @@ A strip is an inline SVG whose coordinates are percentages, so it fits any width
 style. Each time down is a mark that links to its start.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from html import escape

@@ -1,7 +1,5 @@
 """Draws the rows of `checks.rows` as inline SVG whose coordinates are percentages, as `uptime` does."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from html import escape
 

@@ -1,7 +1,5 @@
 """Lays out the verdicts of the printed report, and links each failure to the time at which it happened."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from html import escape
 

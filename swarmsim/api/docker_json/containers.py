@@ -3,8 +3,6 @@
 For a spec that was read from a Compose file, the JSON is the same as `docker stack deploy` stores in a real swarm.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Translates references to networks, secrets and configs, which are names in our specs and IDs in Docker's JSON."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

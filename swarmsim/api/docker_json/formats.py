@@ -1,7 +1,5 @@
 """Converts single values to and from Docker's formats: times, durations, IDs, enums, keys and certificates."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

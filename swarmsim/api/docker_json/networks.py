@@ -1,7 +1,5 @@
 """Converts networks to and from the Engine API's JSON (moby daemon/cluster/convert/network.go)."""
 
-from __future__ import annotations
-
 import ipaddress
 from dataclasses import replace
 from typing import Any

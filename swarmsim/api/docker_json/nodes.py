@@ -1,7 +1,5 @@
 """Converts nodes to and from the Engine API's JSON (moby daemon/cluster/convert/node.go)."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from ..ids import docker_id

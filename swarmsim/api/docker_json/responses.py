@@ -3,8 +3,6 @@
 The notation for these *shapes* is explained in `shapes.py`.
 """
 
-from __future__ import annotations
-
 from .networks import NETWORK_SPEC
 from .services import SERVICE_SPEC
 from .shapes import STRINGS, UINT, Always, Map, Required

@@ -1,7 +1,5 @@
 """Converts secrets and configs to and from the Engine API's JSON (moby daemon/cluster/convert/secret.go, config.go)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from ..objects import Config, Secret

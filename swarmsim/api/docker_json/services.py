@@ -1,7 +1,5 @@
 """Converts services and their specs to and from the Engine API's JSON (moby daemon/cluster/convert/service.go)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import fields, replace
 from typing import Any

@@ -10,8 +10,6 @@ Field names are case-insensitive, null means absent, and unknown fields are igno
 `omitempty`), except for structs that were sent. `Pointer`, `Always` and `Required` change this for a field.
 """
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Converts the swarm object and the init and join requests to and from JSON (moby daemon/cluster/swarm.go)."""
 
-from __future__ import annotations
-
 import ipaddress
 import json
 import re

@@ -1,7 +1,5 @@
 """Converts tasks to the Engine API's JSON (moby daemon/cluster/convert/task.go)."""
 
-from __future__ import annotations
-
 from ..ids import docker_id
 from ..objects import Task
 from ..specs import PortConfig, PublishMode

@@ -1,7 +1,5 @@
 """Converts task specs ("task templates") to and from the Engine API's JSON (moby daemon/cluster/convert/service.go)."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

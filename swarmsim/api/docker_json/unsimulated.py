@@ -5,8 +5,6 @@ we generate from the spec's other fields into the JSON that the engine would sto
 so changing it makes tasks outdated.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

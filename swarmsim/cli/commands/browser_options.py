@@ -1,7 +1,5 @@
 """Defines the options of the commands that serve a page, and opens that page."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

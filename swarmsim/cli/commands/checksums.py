@@ -4,8 +4,6 @@ That shows later which command wrote a file, and whether anybody has edited it. 
 gets a property, and the other formats get a comment.
 """
 
-from __future__ import annotations
-
 import hashlib
 from contextvars import ContextVar
 

@@ -1,7 +1,5 @@
 """Adds the crash points of `test --crash-points` to the records of passed runs, and saves a scenario for each group."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path

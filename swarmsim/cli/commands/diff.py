@@ -4,8 +4,6 @@ The report of `--json` has the two `runs`, each as a command or a file name, and
 `outcomes` maps each measure or check that differs to its two values, as printed.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Annotated
 
 import typer

@@ -1,7 +1,5 @@
 """Reads a real swarm through the user's `docker` CLI. Every command here only lists or inspects."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

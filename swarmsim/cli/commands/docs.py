@@ -3,8 +3,6 @@
 docs/index.md is the manual's only index. The site (docs/conf.py) is built from it, too.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Annotated, NamedTuple

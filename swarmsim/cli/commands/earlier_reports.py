@@ -4,8 +4,6 @@ A command removes only a report that it wrote itself and that nobody has edited 
 also an input, is read-only, or is behind a symbolic link. A mistake in the arguments and Ctrl-C leave all files alone.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """`swarmsim examples`: copy the shipped scenarios, notebooks and scripts into a folder."""
 
-from __future__ import annotations
-
 import os
 from importlib.util import find_spec
 from typing import Annotated

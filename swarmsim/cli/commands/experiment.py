@@ -1,7 +1,5 @@
 """`swarmsim experiment`: reproduce a published experiment with Raft or gossip."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

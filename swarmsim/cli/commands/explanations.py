@@ -1,7 +1,5 @@
 """Explains a subject in a run, for `swarmsim why` and `swarmsim run --why`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.analysis.checks.verdict import Verdict

@@ -11,8 +11,6 @@ The report of `--json` has these keys:
   `write_fault`, or null.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Gathers the runs of `swarmsim explore` for its report."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.analysis.checks.outcome import OutcomeTally

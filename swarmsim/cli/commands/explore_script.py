@@ -1,7 +1,5 @@
 """`swarmsim explore FILE -- COMMAND`: the report of a search for faults that mislead a command (docs/scripts.md)."""
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from pathlib import Path

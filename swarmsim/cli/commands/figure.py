@@ -1,7 +1,5 @@
 """Draws the usual figure of `swarmsim run`."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

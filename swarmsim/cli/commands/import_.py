@@ -1,7 +1,5 @@
 """`swarmsim import`: turn a real swarm into a scenario (docs/stacks.md#import-a-real-swarm)."""
 
-from __future__ import annotations
-
 import sys
 from typing import Annotated
 

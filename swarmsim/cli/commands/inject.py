@@ -1,7 +1,5 @@
 """`swarmsim env` and `swarmsim inject`: talk to a running `swarmsim serve` (docs/serve.md)."""
 
-from __future__ import annotations
-
 import os
 import shlex
 from collections.abc import Iterator

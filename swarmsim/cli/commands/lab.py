@@ -1,7 +1,5 @@
 """`swarmsim lab`: start, check and grade the programming labs for a course (docs/labs.md)."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Sequence

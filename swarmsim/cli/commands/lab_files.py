@@ -1,7 +1,5 @@
 """Finds a student's solution, and the lab that it belongs to."""
 
-from __future__ import annotations
-
 import os
 from enum import StrEnum
 

@@ -1,7 +1,5 @@
 """`swarmsim lab grade`: grades a folder of submissions (docs/labs.md#grade-a-class)."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """Defines the options and reports that `lab check` and `lab grade` have in common."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Annotated
 
 import typer

@@ -1,7 +1,5 @@
 """`swarmsim lab play`: the playground on a student's own code (docs/first-lab.md)."""
 
-from __future__ import annotations
-
 import faulthandler
 import time
 from typing import Annotated, Any

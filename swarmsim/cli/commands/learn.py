@@ -1,7 +1,5 @@
 """`swarmsim learn`: serve interactive lessons and the labs to a browser (docs/learn.md)."""
 
-from __future__ import annotations
-
 import os
 from functools import partial
 from typing import Annotated

@@ -1,7 +1,5 @@
 """`swarmsim list`: list the faults, steps, checks and other things that swarmsim offers."""
 
-from __future__ import annotations
-
 from enum import StrEnum
 from pathlib import Path
 from typing import Annotated, Any

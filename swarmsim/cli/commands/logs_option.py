@@ -1,7 +1,5 @@
 """Reads `run --logs MOMENTS`, and draws the slide that it asks for."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from .figure import import_plots

@@ -1,7 +1,5 @@
 """Reads `run --messages WHAT[@AT[+FOR]]`, and makes the diagram that it asks for."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from swarmsim.api.values import Micros, format_duration, parse_duration

@@ -1,7 +1,5 @@
 """Adds the options that change a run to a command. They are declared once, in `scenario/options/overrides.py`."""
 
-from __future__ import annotations
-
 import functools
 import inspect
 from collections.abc import Callable
@@ -28,7 +26,7 @@ def with_overrides(*names: str) -> Callable[[CommandFunction], CommandFunction]:
     accepted = [name for name in OPTIONS if name in (names or OPTIONS)]
 
     def decorate(command: CommandFunction) -> CommandFunction:
-        own = inspect.signature(command, eval_str=True).parameters.values()
+        own = inspect.signature(command).parameters.values()
         parameters = [*(parameter for parameter in own if parameter.name != "overrides"), *map(_parameter, accepted)]
 
         @functools.wraps(command)

@@ -6,8 +6,6 @@ options for these paths are declared with `output_option`.
 `/dev/stdout` means standard output, like `-`.
 """
 
-from __future__ import annotations
-
 import errno
 import io
 import itertools

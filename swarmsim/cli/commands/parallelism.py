@@ -1,7 +1,5 @@
 """Defines `--jobs N` and `--dask ADDRESS`, which choose where a command's runs are executed."""
 
-from __future__ import annotations
-
 from contextlib import AbstractContextManager
 from typing import Annotated
 

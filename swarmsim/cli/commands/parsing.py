@@ -1,7 +1,5 @@
 """Extends typer's commands with headings in `--help`, and with checks for missing and repeated option values."""
 
-from __future__ import annotations
-
 import glob
 import os
 import shutil

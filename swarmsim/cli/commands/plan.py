@@ -1,7 +1,5 @@
 """`swarmsim plan`: predict what `docker stack deploy` will do to a running stack (docs/plan.md)."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated

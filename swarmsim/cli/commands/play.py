@@ -1,7 +1,5 @@
 """`swarmsim play`: break a swarm by hand, in a browser (docs/viewer.md)."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """Shows progress on the standard error. A terminal gets one line that disappears, and a log a line every 30 s."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

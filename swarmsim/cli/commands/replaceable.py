@@ -5,8 +5,6 @@ JUnit report counts as a JUnit report. A report to which the user has added a to
 is a CSV file with the column of a `--measure` function that the new sweep lacks.
 """
 
-from __future__ import annotations
-
 import csv
 import json
 import os

@@ -1,7 +1,5 @@
 """`swarmsim replay`: write the HTML report of a saved trace (docs/viewer.md)."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """Defines the options for outcomes and reports that several commands have in common (docs/checks.md#outcomes)."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

@@ -1,7 +1,5 @@
 """`swarmsim run`: run a scenario or a stack file once (docs/running.md)."""
 
-from __future__ import annotations
-
 import sys
 from typing import TYPE_CHECKING, Annotated
 

@@ -1,7 +1,5 @@
 """`swarmsim times`: save the measured times of a stack's containers for use without the swarm (docs/times.md)."""
 
-from __future__ import annotations
-
 import os
 import sys
 from typing import Annotated

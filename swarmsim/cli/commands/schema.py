@@ -1,7 +1,5 @@
 """`swarmsim schema`: print the JSON Schema of scenario files."""
 
-from __future__ import annotations
-
 import json
 
 

@@ -1,7 +1,5 @@
 """Supports the commands that run a user's deploy script, which is given after `--` (docs/scripts.md)."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 import typer

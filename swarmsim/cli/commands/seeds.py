@@ -1,7 +1,5 @@
 """Defines `--seed 7` and `--seeds 1..5`. A command that takes one of these spellings also takes the other."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Annotated, Any
 

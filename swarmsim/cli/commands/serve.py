@@ -1,7 +1,5 @@
 """`swarmsim serve`: run a simulated swarm that Docker's clients can talk to (docs/serve.md)."""
 
-from __future__ import annotations
-
 import os
 import sys
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """`swarmsim shrink`: minimize a failing scenario (docs/fuzzing.md)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated

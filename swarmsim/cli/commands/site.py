@@ -1,7 +1,5 @@
 """`swarmsim site`: build the lessons and the playground as static files (docs/lessons.md#a-static-site)."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

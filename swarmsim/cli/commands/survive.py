@@ -1,7 +1,5 @@
 """`swarmsim survive`: find out which failures a stack survives (docs/survive.md)."""
 
-from __future__ import annotations
-
 import os
 import re
 import sys

@@ -1,7 +1,5 @@
 """`swarmsim sweep`: measure how the results depend on a setting (docs/sweeps.md)."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Iterator

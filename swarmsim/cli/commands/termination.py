@@ -1,7 +1,5 @@
 """Turns SIGTERM and SIGHUP into an exception, so that a command cleans up as it does after Ctrl-C."""
 
-from __future__ import annotations
-
 import os
 import sys
 import threading

@@ -1,7 +1,5 @@
 """`swarmsim test`: run scenarios and stack files with many seeds, for CI (docs/ci.md#what-test-prints)."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress

@@ -1,7 +1,5 @@
 """Parses options whose value is a time, such as `--within 30s` and `--at 12s`."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from swarmsim.errors import SwarmsimError

@@ -1,7 +1,5 @@
 """Opens a saved trace for `replay`, `why` and `diff`."""
 
-from __future__ import annotations
-
 import sys
 from typing import TYPE_CHECKING
 

@@ -6,8 +6,6 @@ usually serves other programs too.
 For the same reason, it names the nodes that are assumed because no option gives them.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING

@@ -9,8 +9,6 @@ that another refers to. There are none if they would remove a YAML anchor that i
 `--set` has changed the same section.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from functools import partial

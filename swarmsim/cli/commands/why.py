@@ -1,7 +1,5 @@
 """`swarmsim why`: say what is wrong with a real swarm, or print the chain of causes behind a state in a run."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated

@@ -1,7 +1,5 @@
 """Notices the files, processes and sockets that a running submission uses, with Python's audit events (PEP 578)."""
 
-from __future__ import annotations
-
 import os
 import site
 import sys

@@ -1,7 +1,5 @@
 """Finds the submissions in a class's folder. Each file or folder in it belongs to one student."""
 
-from __future__ import annotations
-
 import os
 from contextlib import suppress
 from dataclasses import dataclass, field

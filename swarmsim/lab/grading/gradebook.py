@@ -3,8 +3,6 @@
 The other columns are her points in each stage, their `total`, the `deductions` that explain it, and `notes`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

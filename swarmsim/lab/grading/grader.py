@@ -1,7 +1,5 @@
 """Grades a class. The stages of all submissions form one queue, so that no processor waits for a slow submission."""
 
-from __future__ import annotations
-
 import math
 import signal
 from collections import deque

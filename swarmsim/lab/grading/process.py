@@ -4,8 +4,6 @@ The process appends its findings and then its result to a file. Unlike a pipe, a
 keeps the findings if the process dies.
 """
 
-from __future__ import annotations
-
 import faulthandler
 import gc
 import multiprocessing

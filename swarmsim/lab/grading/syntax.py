@@ -1,7 +1,5 @@
 """Looks for uses of the checker's internals in a submission's source. The submission cannot undo what is found here."""
 
-from __future__ import annotations
-
 import ast
 import re
 import warnings

@@ -4,11 +4,10 @@ The checker's modules, classes and functions are compared before and after a sta
 so assignments to them are watched instead. That is slow, and ends after the first runs: a cheat is needed in every run.
 """
 
-from __future__ import annotations
-
 import ast
 import builtins
 import sys
+from annotationlib import Format, get_annotations
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from types import FunctionType, ModuleType
@@ -58,6 +57,9 @@ class _Snapshot:
         self.owner, self.module = owner, _module_of(owner)
         self.name = owner.__name__
         self.is_lab = self.module.startswith("swarmsim.lab.")
+        hints = get_annotations(owner, format=Format.STRING) if self.is_lab and isinstance(owner, type) else {}
+        #: The checker changes these itself.
+        self.variables = {name for name, hint in hints.items() if hint.startswith("ClassVar")}
         self.values = dict(vars(owner))
         self.contents = {name: self._content(name, value) for name, value in self.values.items()}
 
@@ -81,9 +83,7 @@ class _Snapshot:
         # The checker uses the messages. Changing the rest of the interface does no more than overriding it does.
         is_used = not is_interface or (is_class and issubclass(self.owner, tuple))
         values = vars(self.owner)
-        annotations = self.values.get("__annotations__", {})
-        variables = {name for name, hint in annotations.items() if self.is_lab and str(hint).startswith("ClassVar")}
-        for name in sorted({*self.values, *values} - _HARMLESS - variables):  # the checker changes its own variables
+        for name in sorted({*self.values, *values} - _HARMLESS - self.variables):
             old, new = self.values.get(name, _MISSING), values.get(name, _MISSING)
             if new is not old and self._is_made_by_simulator(old, new, code_name):
                 continue

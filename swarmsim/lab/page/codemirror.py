@@ -4,8 +4,6 @@
 plain editor.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Builds lab.html, the page in its playground's frame, and the other files that the static site needs for them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from hashlib import sha256
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Runs the page's workers as child processes, so that a student's code cannot block or end `swarmsim learn`."""
 
-from __future__ import annotations
-
 import multiprocessing
 import os
 import secrets

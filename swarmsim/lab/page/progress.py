@@ -4,8 +4,6 @@ Each item, such as a passed lesson or a stage's verdict, has its own file. So ta
 undo each other's work, and a damaged file costs one item.
 """
 
-from __future__ import annotations
-
 import json
 import secrets
 import threading

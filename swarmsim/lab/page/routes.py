@@ -3,8 +3,6 @@
 The page posts a JSON list of arguments to `lab/NAME`, and gets an object with either `answer` or `failure`.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import threading

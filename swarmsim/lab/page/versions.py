@@ -3,8 +3,6 @@
 A browser has separate storage for each port, and `swarmsim learn` gets another port each time.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

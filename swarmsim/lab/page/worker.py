@@ -1,7 +1,5 @@
 """Provides the functions that the page calls by name. They run in a temporary folder, and return JSON text."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Iterator

@@ -8,8 +8,6 @@ raft.py, reconciler.py  that simulation for each lab, and the actions that it of
 submission.py           collects her prints, and interrupts an endless loop
 """
 
-from __future__ import annotations
-
 from importlib.resources import files
 
 from swarmsim.analysis.web.html import LOCAL, Extension

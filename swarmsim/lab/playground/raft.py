@@ -7,8 +7,6 @@ Once it uses `reply`, three clients retry until they get an answer. A run of fiv
 minutes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any

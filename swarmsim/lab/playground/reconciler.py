@@ -1,7 +1,5 @@
 """The playground of the reconciler lab: a swarm with one service, and the actions that the handout covers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.analysis.web.recording import Recording

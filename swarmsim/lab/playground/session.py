@@ -4,8 +4,6 @@
 After a mistake, every answer has `failure`, with the `lines` of its report, and the `line` and `node` to look at.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from copy import copy

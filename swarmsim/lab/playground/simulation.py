@@ -1,7 +1,5 @@
 """A live simulation that runs a student's code, records her prints, and stops at her first mistake."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Mapping
 from copy import copy

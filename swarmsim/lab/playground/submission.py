@@ -1,7 +1,5 @@
 """Runs a student's code in the playground: collects what each call prints, and interrupts an endless loop."""
 
-from __future__ import annotations
-
 import ast
 import sys
 from collections.abc import Callable, Iterator

@@ -9,8 +9,6 @@ After 30 s without any worker, the command exits with 2. A run that keeps killin
 tried again when the command resumes from a `--log`. After Ctrl-C, workers still finish their current run.
 """
 
-from __future__ import annotations
-
 import os
 import pickle
 import socket

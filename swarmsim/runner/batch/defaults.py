@@ -5,8 +5,6 @@ that are assumed for a stack file. A value that an option has changed is the use
 size of its cluster, the names of its services, its rules and its components, so those are never defaults.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from pathlib import Path
 from typing import Any

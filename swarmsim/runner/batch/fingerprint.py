@@ -5,8 +5,6 @@ one. The hashes cover swarmsim itself, the files that a scenario reads, and the 
 modules of their base classes, and everything these import. Data files that a component opens itself are not covered.
 """
 
-from __future__ import annotations
-
 import ast
 import hashlib
 import sys

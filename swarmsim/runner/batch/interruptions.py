@@ -3,8 +3,6 @@
 `explore --matrix` and `test --crash-points` differ only in the entries that they try, and in how they judge a run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Formats run records as a JUnit report."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
 

@@ -13,8 +13,6 @@ may contain only a password.
 # Earlier releases wrote such values and hashes, and their headers still match. The first releases wrote the header
 # `{"draws": ..., "explored": ...}`, without hashes. It counts as another version.
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Callable, Hashable, Iterable, Iterator

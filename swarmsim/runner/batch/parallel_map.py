@@ -4,8 +4,6 @@
 whether they belong to a Dask cluster. If a process dies, its unfinished items are retried, so no result is lost.
 """
 
-from __future__ import annotations
-
 import pickle
 import time
 from collections import deque

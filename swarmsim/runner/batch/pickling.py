@@ -4,8 +4,6 @@
 class in a process that was not just forked. In these cases cloudpickle sends the code itself.
 """
 
-from __future__ import annotations
-
 import pickle
 from contextlib import suppress
 from typing import Any

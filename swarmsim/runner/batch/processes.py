@@ -10,8 +10,6 @@ swarmsim's own threads end before workers are forked. A program that has further
 Inside `with on_dask(address):`, all pools use a Dask cluster instead, without any change to their callers.
 """
 
-from __future__ import annotations
-
 import gc
 import multiprocessing
 import os

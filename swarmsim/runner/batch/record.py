@@ -1,7 +1,5 @@
 """Defines `RunRecord`, a run's result in a form small enough to send between processes, and the exit codes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from itertools import groupby

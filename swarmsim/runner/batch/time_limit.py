@@ -5,8 +5,6 @@ thread, which is where a Dask worker executes runs. A browser has no threads, so
 (`watchdog` in tools/play/static/worker.js).
 """
 
-from __future__ import annotations
-
 import ctypes
 import signal
 import sys

@@ -1,7 +1,5 @@
 """Chooses the sequence diagram of a run: that of Raft, of gossip, or of a task."""
 
-from __future__ import annotations
-
 from swarmsim.analysis.plots.sequence_rows import Diagram
 from swarmsim.analysis.plots.task_rows import task_diagram
 from swarmsim.analysis.report.why import full_name

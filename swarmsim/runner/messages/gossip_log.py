@@ -1,7 +1,5 @@
 """Observes gossip's messages, and notes what each node comes to believe about the others."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.analysis.plots.sequence_rows import Note

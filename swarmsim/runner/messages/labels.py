@@ -1,7 +1,5 @@
 """Names the messages and events of a sequence diagram, in the words of the Raft paper and of SWIM."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.analysis.plots.sequence_rows import Note

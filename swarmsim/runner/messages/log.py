@@ -4,8 +4,6 @@ Like the recording for the HTML report, it listens to the network during a repet
 It keeps only what a diagram may show. Routine messages, such as heartbeats, are shown only if they fail or bring news.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Holds an observed message: what it says, which never changes, and what became of it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Observes Raft's messages, and notes each server's changes of role, log and commit index."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from functools import partial
 from typing import Any, NamedTuple

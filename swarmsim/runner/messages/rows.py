@@ -1,7 +1,5 @@
 """Makes one page of the sequence diagram of Raft or gossip, as plain data."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from typing import Protocol

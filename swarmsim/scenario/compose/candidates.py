@@ -4,8 +4,6 @@ A candidate must account for every part of the unknown word, in its name, its va
 finds `disk` with `is: full`, and `remove_secret` does not find `remove`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 from contextlib import suppress

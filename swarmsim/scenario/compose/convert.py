@@ -9,8 +9,6 @@ Services are returned in file order, whereas the real client's order is random. 
 them, and also where it sends an unordered Go map, so that equal files give equal specs.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import field

@@ -5,8 +5,6 @@ files are merged: a dict for each service with only the Compose keys that were w
 `environment`.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Callable, Mapping

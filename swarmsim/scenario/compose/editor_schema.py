@@ -4,8 +4,6 @@ The result is for the newest version of the format. It checks keys and types, an
 reader. An editor sees a file before variables are substituted, so a string with `$` may stand for any scalar.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -8,8 +8,6 @@ nothing would read it. `components` and `without` also take a single name, or `n
 applies when that stack is deployed again.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any

@@ -4,8 +4,6 @@ Each line is NAME=VALUE, and quotes are part of the value. `#` starts a comment.
 from the scenario's `env:`, and is dropped if it has none. A size limit prevents reading from a device forever.
 """
 
-from __future__ import annotations
-
 import re
 from codecs import BOM_UTF8
 from collections.abc import Iterator, Mapping

@@ -5,8 +5,6 @@ sets the key to `b` only if `a` is true. The values of environment variables and
 drivers are also omitted, because they often contain credentials.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from typing import Any

@@ -3,8 +3,6 @@
 A stack file names them in `x-sim`: `accept` tolerates findings, and `role` declares a service's role.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Any
 

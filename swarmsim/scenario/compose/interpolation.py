@@ -11,8 +11,6 @@ Unlike in Docker, variables come only from the scenario's `env:`, so that a run 
 variable is empty, as in Docker, but we also warn about it.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping

@@ -5,8 +5,6 @@ variables, check the schema, then decode, merge and convert. Docker stops at the
 to run. We report all errors up to the schema check together, and then all errors of the remaining steps.
 """
 
-from __future__ import annotations
-
 import copy
 import os
 import re

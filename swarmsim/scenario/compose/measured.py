@@ -6,8 +6,6 @@ The file keeps its measurements under the top-level extension `x-sim-times` inst
 would bring back, without an image, each service that has left the stack since it was written.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -9,8 +9,6 @@ A quirk is kept: a service that is in two files keeps only one port per publishe
 ports. For example, `443/tcp` and `443/udp` become one port.
 """
 
-from __future__ import annotations
-
 import posixpath
 from collections.abc import Callable, Mapping
 from typing import Any

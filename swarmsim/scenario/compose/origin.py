@@ -1,7 +1,5 @@
 """Looks up a stack's keys and their locations in its files, for tools that cite a line or write an override file."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, NamedTuple

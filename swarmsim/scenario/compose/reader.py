@@ -13,8 +13,6 @@ size, and invalid bytes. Nodes are built from the parser's events without recurs
 Unlike Docker's errors, ours never quote a value, an anchor or a tag: an unquoted password can look like any of them.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import sys

@@ -3,8 +3,6 @@
 Only true and false are booleans, `0440` and `0o440` are octal, `22:22` is a string, and `1_000` is a number.
 """
 
-from __future__ import annotations
-
 import base64
 import datetime
 import math

@@ -1,7 +1,5 @@
 """Adapts ruamel.yaml's scanner, which splits a text into tokens, to scenario files and to stack files."""
 
-from __future__ import annotations
-
 import re
 from typing import Any, NoReturn
 

@@ -7,8 +7,6 @@ followed by a suggested fix. Docker stops at the first error, but we report them
 This module also lists the keys that Docker forbids, and those that it ignores with a warning.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterator, Mapping

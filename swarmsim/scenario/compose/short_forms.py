@@ -4,8 +4,6 @@ Ports follow `ParsePortSpec` in github.com/docker/go-connections/nat and `Conver
 Volumes follow docker/cli cli/compose/loader/volume.go, with its quirk that a one-letter name is a Windows drive.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from typing import Any

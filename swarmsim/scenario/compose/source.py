@@ -4,8 +4,6 @@ After parsing, all code works on plain data and key paths such as `("services", 
 line of each path, the folder that its file names are relative to, and its schema version.
 """
 
-from __future__ import annotations
-
 import numbers
 import os
 import re

@@ -1,7 +1,5 @@
 """Chooses a value for each unset variable, such that the keys which use the variable are valid (`--stand-in-env`)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 

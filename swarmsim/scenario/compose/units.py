@@ -5,8 +5,6 @@ Sizes follow `RAMInBytes` in go-units, where `M`, `MB` and `MiB` are all powers 
 (docker/cli opts `ParseCPUs`). Unlike Go, we truncate durations to whole microseconds. All errors are `ValueError`s.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from decimal import Decimal

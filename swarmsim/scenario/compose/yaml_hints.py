@@ -4,8 +4,6 @@ The causes are typographic characters from word processors and web pages, Markdo
 conflicts, and a missing space after a colon.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 

@@ -1,7 +1,5 @@
 """Turns guesses such as `never` and `restarts` into counts of events. Each result says how it may differ."""
 
-from __future__ import annotations
-
 from typing import Any
 
 Keys = dict[Any, Any]

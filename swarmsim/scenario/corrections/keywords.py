@@ -1,7 +1,5 @@
 """Lists the words that the models declare, for the place in a scenario at which an unknown word stands."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from functools import cache, partial

@@ -1,7 +1,5 @@
 """Writes corrected parts as YAML, and turns them into replacements for a file's lines."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from contextlib import suppress

@@ -4,8 +4,6 @@ All wrong parts are rewritten and then loaded together, so the time stays linear
 shown, and only a rewrite without a guess becomes a fix for editors.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import replace

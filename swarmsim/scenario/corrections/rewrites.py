@@ -1,7 +1,5 @@
 """Rewrites a wrong part of a scenario. Any rewrite that has to guess says how its result may differ."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ The *main stack* is the one that is deployed at 0s. All stack files are read whe
 mistakes are reported before the run.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress

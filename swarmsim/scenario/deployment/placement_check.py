@@ -1,7 +1,5 @@
 """Checks before a run which nodes satisfy a service's constraints, and suggests a fix if no node does."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 

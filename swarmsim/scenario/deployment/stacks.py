@@ -1,7 +1,5 @@
 """Loads the stacks that are deployed at 0s, and checks the dependencies (`x-sim: {needs: …}`) between services."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any

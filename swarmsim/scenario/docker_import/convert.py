@@ -19,8 +19,6 @@ In detail:
   each by its field in the Engine API.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterator, Mapping, Sequence
 from copy import copy

@@ -4,8 +4,6 @@ The conversion drops values, digests and the counter of `--force`. Two real spec
 fails and the other works, or a rollback from one to the other restarts every task. A label keeps them apart.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import NamedTuple

@@ -11,8 +11,6 @@ left to right, and each part falls under the first rule that applies:
 The forms are those of SwarmKit's agent and template/expand.go, moby's daemon, moby/sys/mount, runc and Go's os/exec.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 

@@ -8,8 +8,6 @@ The responses are those of `GET /nodes`, `/services`, `/tasks`, `/networks` and 
 `.jsonl` and `.ndjson` files are read. One file may have 256 MiB, also for `--nodes`, and the resulting scenario 1 MiB.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

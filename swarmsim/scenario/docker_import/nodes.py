@@ -1,7 +1,5 @@
 """Turns the nodes of a real swarm into the keys of `cluster`, for `swarmsim import` and `--nodes`."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

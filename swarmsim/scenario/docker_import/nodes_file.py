@@ -6,8 +6,6 @@ A host that left the swarm and joined again is listed twice, and its old entry, 
 node that is down gets no tasks: a worker is drained, and a manager is omitted.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -4,8 +4,6 @@ Such text seldom holds a cause, and its errors are cut off, so it is never read.
 its alignment, and may be quoted or have prose around it.
 """
 
-from __future__ import annotations
-
 import re
 
 _GAP = r"[ \t|]+"

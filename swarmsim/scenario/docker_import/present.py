@@ -8,8 +8,6 @@ A dump is taken over several seconds, so its parts can disagree. A slot for whic
 state, and gets a remark.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -9,8 +9,6 @@ value. Variables keep only their names, and health checks their times. Secrets a
 volume drivers keep only harmless options, such as `max-size` and `type`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 

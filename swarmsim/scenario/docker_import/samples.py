@@ -20,8 +20,6 @@ A health check in the image is not in the task's spec, but Swarm waits for it to
 daemon/cluster/executor/container/controller.go). So a start that is not used may still be real, and its length is kept.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from enum import Enum, StrEnum, auto
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Converts the spec of a real service to Compose keys, and notes the settings that those keys cannot express."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace

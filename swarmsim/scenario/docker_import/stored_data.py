@@ -1,7 +1,5 @@
 """Finds the nodes on which a real service has written to its local volumes, from the tasks that a dump still lists."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Mapping
 from dataclasses import dataclass
 

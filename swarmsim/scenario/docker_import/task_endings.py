@@ -9,8 +9,6 @@ failed, was rejected by its node, or exited, within a short time of its start. A
 Every other failure is history. A power cut ends all tasks with the code 255, so that code counts only if it repeats.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

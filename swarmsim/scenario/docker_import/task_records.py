@@ -8,8 +8,6 @@ The *lag* of a task is `UpdatedAt` minus `Status.Timestamp`. It is the error of 
 last write, so the tasks of one node together show which of the two it is.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta

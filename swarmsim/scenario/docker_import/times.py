@@ -8,8 +8,6 @@ known only to lie between that probe and the one before it, and `start`, which i
 the simulation then takes as long as the real tasks did. With another one, it shows the effect of that change.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

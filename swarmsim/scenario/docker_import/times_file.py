@@ -1,7 +1,5 @@
 """Builds the file and the report of `swarmsim times`. `compose/measured.py` reads that file."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

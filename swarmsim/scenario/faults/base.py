@@ -9,8 +9,6 @@ timeline entry apply to all faults. `runner.timeline` waits for the entry's time
 The Raft, manager and agent code does not depend on faults. A *seq* is the sequence number of an event in the trace.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import field, replace

@@ -4,8 +4,6 @@ As in SwarmKit's ca/external.go, a manager waits 5 s for a response and reads at
 the next certificate, and retries after 10 s.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field

@@ -10,8 +10,6 @@ a node's address in three places, which are renewed at different times:
 - Open connections have it as their source. An agent's heartbeat times out, but a manager has no such limit.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar
 

@@ -1,7 +1,5 @@
 """The `clock` fault: a host's wall clock is wrong."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Annotated, ClassVar
 

@@ -5,8 +5,6 @@ the headers of the TLS key. Without it the node generates a new one, and then ca
 (manager/deks.go).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field

@@ -1,7 +1,5 @@
 """The `crash` fault: nodes go down, and their engines start again after `for`."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field, model_validator

@@ -1,7 +1,5 @@
 """The `delay` fault: adds latency to each packet, drawn separately for each link."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

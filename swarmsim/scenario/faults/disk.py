@@ -1,7 +1,5 @@
 """The `disk` fault: a node's disk is slow, stalled or full."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field

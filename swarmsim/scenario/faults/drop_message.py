@@ -3,8 +3,6 @@
 SwarmKit's Raft transport loses messages in the same way when a peer's queue is full.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Annotated, ClassVar, Literal
 
 from pydantic import Field, StrictInt

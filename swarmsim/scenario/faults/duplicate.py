@@ -1,7 +1,5 @@
 """The `duplicate` fault: delivers datagrams twice. TCP discards duplicates."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

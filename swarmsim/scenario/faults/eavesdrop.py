@@ -3,8 +3,6 @@
 The check *nothing in clear* (`checks.safety.nothing_in_clear`) works out what the attacker could read.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

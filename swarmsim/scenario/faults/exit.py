@@ -1,7 +1,5 @@
 """The `exit` fault: containers exit with code 0, as after a handled signal."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

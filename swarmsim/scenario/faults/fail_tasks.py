@@ -1,7 +1,5 @@
 """The `fail_tasks` fault: a node stays READY, but no container can start on it."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import ConfigDict, Field

@@ -1,7 +1,5 @@
 """The `freeze` fault: suspends the engine's process, as SIGSTOP does."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

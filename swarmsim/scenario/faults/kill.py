@@ -1,7 +1,5 @@
 """The `kill` fault: containers exit with code 137, as after `docker kill`."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

@@ -3,8 +3,6 @@
 The link (`sim.links`) decides which packets are lost, because it also computes the cost of retransmitting them.
 """
 
-from __future__ import annotations
-
 import re
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 

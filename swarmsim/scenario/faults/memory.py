@@ -1,7 +1,5 @@
 """The `memory` fault: nodes run out of memory."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Annotated, ClassVar
 
 from pydantic import BeforeValidator, Field, WithJsonSchema

@@ -1,7 +1,5 @@
 """The `oom` fault: containers run out of memory and are killed immediately."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

@@ -3,8 +3,6 @@
 Encrypted networks carry the traffic between containers as ESP, a protocol without ports.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import TYPE_CHECKING, ClassVar, Literal
 

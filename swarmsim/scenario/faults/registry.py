@@ -1,7 +1,5 @@
 """The `registry` fault: image pulls are slow, time out or are denied."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field

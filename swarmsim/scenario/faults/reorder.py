@@ -1,7 +1,5 @@
 """The `reorder` fault: delays some packets so that later ones overtake them."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

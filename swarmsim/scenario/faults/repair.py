@@ -4,8 +4,6 @@ A repair acts on the simulated computers as a fault does, so it is listed with t
 it ends. `runner.timeline` ends that, among the other ends of the microsecond, and so before any entry starts in it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import ClassVar
 

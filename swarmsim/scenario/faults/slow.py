@@ -1,7 +1,5 @@
 """The `slow` fault: a node's engine is starved of CPU time."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import TYPE_CHECKING, ClassVar, NamedTuple
 

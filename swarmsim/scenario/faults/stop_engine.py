@@ -3,8 +3,6 @@
 A starting engine first waits for its old containers to exit.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

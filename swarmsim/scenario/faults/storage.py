@@ -1,7 +1,5 @@
 """The `storage` fault: nodes lose a file server or a mount (docs/failures.md#shared-storage-is-away)."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING, ClassVar
 

@@ -1,7 +1,5 @@
 """The `unhealthy` fault: containers keep running but stop working."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

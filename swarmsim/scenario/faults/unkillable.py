@@ -1,7 +1,5 @@
 """The `unkillable` fault: containers hang in the kernel, where not even SIGKILL ends them."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

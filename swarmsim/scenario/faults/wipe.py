@@ -4,8 +4,6 @@ With `what: raft` the node keeps its certificate, so the other managers recogniz
 erases /var/lib/docker/swarm.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field

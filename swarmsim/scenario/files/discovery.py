@@ -1,7 +1,5 @@
 """Finds the scenarios and stack files among the paths that `test` and `validate` are given."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from pathlib import Path

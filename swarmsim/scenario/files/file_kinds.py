@@ -4,8 +4,6 @@ A file is a scenario if it has a top-level key that only scenarios have, even a 
 treated as a stack file, so that unknown keys get the error message of Docker's client.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from contextlib import suppress

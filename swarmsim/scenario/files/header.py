@@ -6,8 +6,6 @@ By convention, a file begins with all three. Reports show the question at the to
 scenario disables rules. A file of a regression suite has a `rule` instead of the first two.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -5,8 +5,6 @@ and logs replace with a placeholder such as `HIDDEN_DB_PASSWORD`. A run with the
 `variables.py` decides which variables are hidden. `swarmsim --help` imports this module, so keep it light.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

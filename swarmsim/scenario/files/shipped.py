@@ -3,8 +3,6 @@
 In a git clone they are next to the package. An installation has them inside it (force-include in pyproject.toml).
 """
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -5,8 +5,6 @@
 The stamp is a comment instead of a key, so that Docker and earlier releases can still read the file.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Writes a scenario's `data` as a YAML file that loads as the same scenario."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -6,7 +6,6 @@ Unless the cluster has `swarm: none`, it is ready at 0s: all managers are Raft m
 every node is READY with its agent connected. The seed determines when each node's next heartbeat is due.
 """
 
-# No `from __future__ import annotations`: pydantic would compile each annotation, which slows the start.
 from dataclasses import field
 from ipaddress import IPv4Network
 from typing import Annotated, Any, Literal, Self

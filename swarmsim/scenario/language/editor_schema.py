@@ -4,8 +4,6 @@
 docs/reference/scenario-keys.md is generated from the same descriptions.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Says what the fields of events hold, and how they are compared with the values in a file."""
 
-from __future__ import annotations
-
 import re
 from enum import Enum, EnumType, auto
 from functools import cache

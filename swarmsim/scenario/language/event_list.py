@@ -1,7 +1,5 @@
 """Describes each event for `swarmsim list events` and the reference, as a scenario can select it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.trace.events import EVENTS

@@ -1,7 +1,5 @@
 """Defines an expectation of a loaded scenario. The checks read it, so this module must not import faults or steps."""
 
-from __future__ import annotations
-
 import builtins
 from typing import Any
 

@@ -4,8 +4,6 @@ The logs are checked against Log Matching (Raft section 5.3). They are not check
 preceded them: no server knows of a commit, so Raft is safe from any logs that match.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from itertools import pairwise
 from typing import Any

@@ -1,7 +1,5 @@
 """Finds the verb or key that a word can only mean. Any other word gets candidates from `compose/candidates.py`."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from swarmsim.text import misspelled_names

@@ -4,7 +4,6 @@
 selects the Raft variant, the timers, the disk latency, and the logs at 0s. Its defaults are SwarmKit's.
 """
 
-# No `from __future__ import annotations`: pydantic would compile each annotation, which slows the start.
 import re
 from collections.abc import Iterable, Mapping
 from typing import Annotated, Any, Literal, Self

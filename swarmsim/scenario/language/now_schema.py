@@ -1,7 +1,5 @@
 """Defines the pydantic models of the `now` section: the state in which a run begins (docs/why.md)."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any, Literal
 
 from pydantic import Field, StrictBool, StrictInt, StrictStr

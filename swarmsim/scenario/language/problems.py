@@ -4,8 +4,6 @@ pydantic supplies the location and type of a validation error, and this module w
 get messages of their own: a missing space after a colon, a list without brackets, and `>=6`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise

@@ -3,8 +3,6 @@
 Such an entry is a repeated entry whose repetitions depend on the seed, so `runner/rates.py` draws them during the run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 

@@ -4,8 +4,6 @@ The expansion happens at load time, so reports and figures see ordinary entries.
 name, and the others are called `NAME-2`, `NAME-3` and so on (docs/scenarios.md#repeated-entries).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, NamedTuple

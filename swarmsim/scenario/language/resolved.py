@@ -3,8 +3,6 @@
 `sections/entries.py` builds these objects, and the runner executes them.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.api.records import dataclass

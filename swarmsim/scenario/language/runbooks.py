@@ -9,8 +9,6 @@ repetitions continue in the next.
 reserved name.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -4,7 +4,6 @@ The models of `cluster` are in `cluster_schema.py`, and those of timeline entrie
 `problems.py` turns validation errors into messages (docs/running.md#errors).
 """
 
-# No `from __future__ import annotations`: pydantic would compile each annotation, which slows the start.
 import re
 from collections.abc import Iterable
 from typing import Annotated, Any, Literal

@@ -4,8 +4,6 @@
 match. `runner.targets` finds the actual nodes and tasks when the entry fires.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Mapping, Sequence

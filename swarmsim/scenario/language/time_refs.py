@@ -6,8 +6,6 @@ cycles, the `.end` of an entry that never ends, and times after `duration`. Duri
 the actual times.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import replace

@@ -8,8 +8,6 @@ of `!leader` (a YAML tag), and `normal 1s 2s` instead of `normal(1s, 2s)` (which
 avoids `on`, `off`, `yes` and `no`, which YAML 1.1 tools read as booleans.
 """
 
-from __future__ import annotations
-
 import re
 from collections import ChainMap
 from collections.abc import Mapping

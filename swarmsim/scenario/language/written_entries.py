@@ -1,7 +1,5 @@
 """Walks a timeline as it is written in a file, where an entry with `for_each` holds further entries under `do`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

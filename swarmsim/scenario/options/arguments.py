@@ -1,7 +1,5 @@
 """Checks the arguments of the public Python functions, so that an error names the argument."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Mapping
 from reprlib import repr as short_repr

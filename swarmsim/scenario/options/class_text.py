@@ -1,7 +1,5 @@
 """Keeps a class with its name in options and scenario keys, because the name may later mean another class."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

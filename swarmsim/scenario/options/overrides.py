@@ -4,8 +4,6 @@ Each option is a field of `Overrides`, which defines it for every command, for `
 command that repeats a run. `run_spec.py` applies the options. `swarmsim --help` imports this module, so keep it light.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Collection, Mapping

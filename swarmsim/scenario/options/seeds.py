@@ -1,7 +1,5 @@
 """Reads seeds, for the command line, pytest and the Python functions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import SupportsIndex
 

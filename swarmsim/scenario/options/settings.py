@@ -4,8 +4,6 @@ The result is validated like any file, and `Scenario.data` includes the settings
 that data, so their settings are stored under `stack: {set: ...}` (see `scenario/compose/edits.py`).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager

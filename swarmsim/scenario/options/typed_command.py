@@ -1,7 +1,5 @@
 """Keeps the command that the user typed, so that an error can show it with the options that it lacks."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from contextvars import ContextVar
 from itertools import pairwise

@@ -3,8 +3,6 @@
 All three follow from the keys in which the files use a variable, so they are known even if the files do not load.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress

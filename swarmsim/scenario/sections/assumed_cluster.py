@@ -11,8 +11,6 @@ A service with one replica, local data and a label constraint is *pinned* to the
 assumed on only one node, unless another service needs the label on more nodes to place its replicas.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import count

@@ -1,7 +1,5 @@
 """Decides which services wait for a `create` entry, and rejects the entries that could never create theirs."""
 
-from __future__ import annotations
-
 from collections.abc import Container
 
 from ..language.problems import ProblemCollector

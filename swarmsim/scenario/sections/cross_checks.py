@@ -1,7 +1,5 @@
 """Checks that the sections of a scenario fit together, such as a timeline entry and the cluster that it acts on."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from math import inf

@@ -6,8 +6,6 @@ resolve the references to nodes, services and other entries. An anchor is an ent
 `at: crash + 5s`.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 A value that can never match would let `count: 0` pass, so every name and every enumerated value is checked.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

@@ -4,8 +4,6 @@ An expectation has a subject (`service: web`), a property (`running: 3`), and op
 (`within: 30s, after: crash`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from copy import copy
 from typing import Any

@@ -1,7 +1,5 @@
 """Resolves the node names in the `cluster` section: in `nodes`, `network.links` and `raft`."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from swarmsim.world.sim.links import LinkOverride

@@ -10,8 +10,6 @@ stood for. A replay adjusts a live `api` step to the current versions, IDs and t
 sent exactly as written.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from copy import copy

@@ -1,7 +1,5 @@
 """Finds the conditions that ask a worker for a property that only managers have, and therefore never hold."""
 
-from __future__ import annotations
-
 from ..language.problems import ProblemCollector
 from ..language.properties import MANAGER_KEYS
 from ..language.resolved import Expectation, TimelineEntry

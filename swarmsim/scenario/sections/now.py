@@ -1,7 +1,5 @@
 """Reads the `now` section of a scenario into the state of each service (`api.present`), and writes it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any

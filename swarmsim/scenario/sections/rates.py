@@ -1,7 +1,5 @@
 """Checks the entries that have a rate against the rest of the scenario."""
 
-from __future__ import annotations
-
 from typing import Any, Protocol
 
 from swarmsim.api.values import Micros

@@ -5,8 +5,6 @@ Each task, including each replacement of a task that exited, costs about 1 ms an
 messages can be lost or late, because then every heartbeat is simulated.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Checks the top-level keys of a scenario, and parses those that have simple values, such as `seed` and `without`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -5,8 +5,6 @@ replay. A request is therefore saved with the name that each ID stands for, such
 live simulation) lacks these names, they are inferred. The IDs of nodes follow from their host names and do not change.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """The `api` step: one Docker Engine API request, as `swarmsim serve` records it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Self
 

@@ -1,7 +1,5 @@
 """The `drain`, `pause` and `activate` steps: `docker node update --availability`."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar
 

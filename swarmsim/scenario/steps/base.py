@@ -5,8 +5,6 @@ Docker's client: it typically looks up an object and then changes it. A refused 
 not an error in the scenario.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Generator, Iterator, Mapping
 from dataclasses import field, replace

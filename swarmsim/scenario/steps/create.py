@@ -1,7 +1,5 @@
 """The `create` step: `docker service create` for a service in the scenario."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, ClassVar
 

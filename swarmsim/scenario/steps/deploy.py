@@ -11,8 +11,6 @@ last deploy, `changed` and `never` keep the image that the service runs, while `
 The client keeps the services in a Go map, so the seed decides their order.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar

@@ -8,8 +8,6 @@ With autolock, `force_new_cluster` locks even an unlocked manager, because `Init
 (moby/moby#36852).
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field, StrictBool

@@ -1,7 +1,5 @@
 """The `join` step: `docker swarm join` on a host that is not in a swarm."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import ConfigDict, Field

@@ -1,7 +1,5 @@
 """The `join_token` step: `docker swarm join-token`. A later `join` can use the token."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field, StrictBool

@@ -4,8 +4,6 @@ As in docker/cli cli/command/node/update.go, removing a label that a node lacks 
 before sending the update, so neither that node nor the remaining nodes are changed.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 

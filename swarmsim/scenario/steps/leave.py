@@ -4,8 +4,6 @@ Follows moby daemon/cluster/swarm.go `Leave`. A worker can always leave. Without
 that depends on the state of the Raft group.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field, StrictBool

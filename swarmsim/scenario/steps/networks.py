@@ -1,7 +1,5 @@
 """The `create_network` and `remove_network` steps: `docker network create` and `rm`."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

@@ -1,7 +1,5 @@
 """Detects reverse proxies that keep their own list of tasks (docs/requests.md#behind-a-reverse-proxy)."""
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """The `push` step: `docker push` of an image that is already in use, or was missing."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 
 from pydantic import BeforeValidator, Field, WithJsonSchema

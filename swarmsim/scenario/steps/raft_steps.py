@@ -3,8 +3,6 @@
 They are for Raft-only clusters (`only: raft`), and behave like a program that runs on the server's own host.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 
 from pydantic import Field, StrictInt, model_validator

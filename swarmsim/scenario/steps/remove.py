@@ -1,7 +1,5 @@
 """The `remove` step: `docker service rm`."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

@@ -3,8 +3,6 @@
 As in docker/cli cli/command/node/remove.go, a failure does not stop the command, and all errors are printed at the end.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field, StrictBool

@@ -5,8 +5,6 @@ Follows docker/cli cli/command/stack/swarm/remove.go. The client lists the stack
 not yet been asked to stop is still in use, so its removal fails and it remains.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from pydantic import Field

@@ -4,8 +4,6 @@ No manager is involved, and individual requests are not simulated. The trace rec
 rate, and `history.requests` computes how many requests succeeded.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple

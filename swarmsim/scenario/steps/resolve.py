@@ -5,8 +5,6 @@ platforms. The service then runs that version even if the tag moves. If the look
 and each node resolves it whenever it starts a task.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING
 

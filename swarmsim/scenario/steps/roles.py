@@ -3,8 +3,6 @@
 The command returns once the desired role is stored. The node's certificate and the Raft membership change afterwards.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar
 

@@ -1,7 +1,5 @@
 """The `rollback` step: `docker service rollback`."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

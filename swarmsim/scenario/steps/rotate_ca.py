@@ -5,8 +5,6 @@ certificates every 3 s. The new root and new join tokens take effect once all no
 ones.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar
 

@@ -4,8 +4,6 @@ Follows docker/cli cli/command/service/scale.go. Only the replica count changes,
 The client prefixes each error with the service's name, because the command accepts several services.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 

@@ -7,8 +7,6 @@ service (`deploy.labels`), not those of its containers.
 Traefik's configuration files and constraints are not modelled, nor are other mistakes in the labels.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from enum import Enum, auto

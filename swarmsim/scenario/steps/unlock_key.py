@@ -1,7 +1,5 @@
 """The `unlock_key` step: `docker swarm unlock-key`. `unlock_swarm` can use the key."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field

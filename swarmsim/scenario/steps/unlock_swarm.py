@@ -1,7 +1,5 @@
 """The `unlock_swarm` step: `docker swarm unlock`, run on a manager's own engine."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, ClassVar
 
 from pydantic import Field

@@ -8,8 +8,6 @@ The step has the limits of Docker's client (docker/cli cli/command/service/updat
 `--replicas`, and a job keeps its `max_concurrent`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, ClassVar

@@ -1,7 +1,5 @@
 """Describes the effects of an `update` step that its keys do not show, because they are merged over earlier ones."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Any

@@ -6,8 +6,6 @@ later. Raft's tick settings are stored but have no effect: a manager keeps the v
 reports the difference at its next start (manager.go `Run`).
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar
 

@@ -1,7 +1,5 @@
 """The `create_volume`, `update_volume` and `remove_volume` steps."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING, ClassVar, Literal
 

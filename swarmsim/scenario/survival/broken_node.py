@@ -8,8 +8,6 @@ are paused, but for no service longer than the scheduler could keep choosing the
 each service's container is killed that long before it.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from functools import cache, partial

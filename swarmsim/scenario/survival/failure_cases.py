@@ -7,8 +7,6 @@ often one case per node. A case is a few timeline entries, written as in a scena
 To add a kind, write a function that yields its cases, and add it to `_MAIN_KINDS` or `_ADVISORY_KINDS`.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

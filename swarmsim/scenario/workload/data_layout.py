@@ -3,8 +3,6 @@
 `data_risks.py` compares two such layouts.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from dataclasses import replace

@@ -6,8 +6,6 @@ it follows from the user's own files and nodes, and the data matters (docs/survi
 The scheduler knows nothing about volumes, so a task that can move away from its data is at risk even if it stays.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ An uptime cannot show that: two separate databases are up more often than one. T
 `survive` have their findings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from copy import copy
 from typing import NamedTuple

@@ -7,8 +7,6 @@ Services of other images in `depends_on` count too. Mail, telemetry and replicat
 needed.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from itertools import pairwise

@@ -4,8 +4,6 @@ A port in host mode needs no route, unless its service needs another that can ru
 confined to the same node need no route to each other.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence

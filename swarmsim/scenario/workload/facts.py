@@ -3,8 +3,6 @@
 *Local data* means volumes and host paths that a service writes to and that exist only on its own node.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -4,8 +4,6 @@ A variable may also be given as a file, with `_FILE` after its name. Docker neve
 another secret behind that file counts as another value. To remove a variable is harmless.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 A *doubt* is the reason why a harm only warns, in complete sentences. It is "" for an error.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

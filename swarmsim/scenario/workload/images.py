@@ -5,8 +5,6 @@ is assumed to be a version that suits the mounts. So is a tag in a registry that
 may be a build number. The same holds for an image that is only `like` one in the catalogue.
 """
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Sequence

@@ -18,8 +18,6 @@ catalogue, and only add evidence: a service that matches no rule is `unknown`.
   `condition: none`; or a name such as `db-init` with the image of another store and no volume, port or client.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cached_property

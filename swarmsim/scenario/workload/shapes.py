@@ -5,8 +5,6 @@ sign of several. `plan` and `survive` judge both shapes, and lead with the likel
 to managers has a single node in some swarms of several, so for such a stack they also try one manager with workers.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence

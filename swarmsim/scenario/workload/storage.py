@@ -3,8 +3,6 @@
 Whether files matter is a guess from the names of their folder and their volume, unless the service is a database.
 """
 
-from __future__ import annotations
-
 import hashlib
 import posixpath
 import re

@@ -3,8 +3,6 @@
 Every command describes times through `ContainerTimes` (docs/times.md).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from enum import StrEnum

@@ -1,7 +1,5 @@
 """Says what the checks of data could not judge, so that a report without findings is not taken for a safe stack."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from math import inf

@@ -1,7 +1,5 @@
 """Finds the services that ask Traefik for a route and get none, although all their tasks run."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 

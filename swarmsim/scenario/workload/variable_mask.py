@@ -1,7 +1,5 @@
 """Replaces the values of variables by their names, in text that quotes an image, a path or another setting."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 

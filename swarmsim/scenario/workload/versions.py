@@ -9,8 +9,6 @@ A downgrade is certain to fail only if the catalogue rules it out. A tag such as
 Likewise, a running `latest` may have been pulled long ago, whereas a new one has at least the newest known version.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Literal, NamedTuple
 

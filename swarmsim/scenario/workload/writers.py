@@ -3,8 +3,6 @@
 `plan`, `survive` and the check *harm* ask here. `analysis/history/writers.py` finds the overlaps in a run.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import NamedTuple
 

@@ -9,8 +9,6 @@ To save time, the agent skips heartbeats while no fault could make them fail (se
 agent also skips its attempts to connect while none can succeed (`out.standstill`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Generator, Mapping
 from typing import Any, NamedTuple
 

@@ -9,8 +9,6 @@ is not retried: cancelling it or timing out ends the task with an error. Startin
 and neither can joining a network (see `overlays`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from contextlib import suppress
 from functools import partial

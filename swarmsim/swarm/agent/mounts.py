@@ -7,8 +7,6 @@ Docker's client makes a stack file's bind sources absolute (docker/cli compose/l
 swarmsim leaves them relative. A relative source is therefore rejected only if it came through the Engine API.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

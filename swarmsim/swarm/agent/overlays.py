@@ -9,8 +9,6 @@ cancelled: a task that is asked to stop meanwhile stays PREPARING or STARTING un
 decides how long a join takes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable
 from typing import Any, NamedTuple
 

@@ -5,8 +5,6 @@ flight at a time, and later changes go into the next one. Difference (2026-11-24
 while we send all pending statuses together. The dispatcher batches them for 100 ms either way.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.objects import TaskStatus
 
 StatusUpdates = tuple[tuple[str, TaskStatus, int], ...]  # (task id, status, cause)

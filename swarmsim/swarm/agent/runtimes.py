@@ -5,8 +5,6 @@ Only experimental engines support the `plugin` runtime, and the simulated engine
 with a generic runtime fails when its controller is created.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from swarmsim.api.specs import GenericRuntimeSpec

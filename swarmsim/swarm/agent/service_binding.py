@@ -4,8 +4,6 @@ Follows moby daemon/libnetwork/agent.go `addServiceInfoToCluster`. An endpoint i
 disabled when the task is asked to stop (so that new connections avoid it), and removed when the container has exited.
 """
 
-from __future__ import annotations
-
 from itertools import chain
 
 from swarmsim.api.objects import NetworkAttachment, Node, Task

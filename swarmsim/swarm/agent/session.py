@@ -3,8 +3,6 @@
 Follows SwarmKit's remotes/remotes.go (weights) and agent/agent.go (backoff).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from random import Random
 from typing import Protocol

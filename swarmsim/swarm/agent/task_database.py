@@ -12,8 +12,6 @@ retries for a node only while it has a live task there (manager/allocator/networ
 Difference: saving a status takes no time here, even on a slow disk. Only these timeouts are moved.
 """
 
-from __future__ import annotations
-
 from random import Random
 
 from swarmsim.machine import MILLISECOND, Micros, Outbox

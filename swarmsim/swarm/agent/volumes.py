@@ -5,8 +5,6 @@ with a growing delay. A task stays in PREPARING until its volumes are published.
 has unpublished, and only then may the storage driver's controller detach the volume.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable, Mapping
 from typing import Any, NamedTuple
 

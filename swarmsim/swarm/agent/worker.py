@@ -5,8 +5,6 @@ A change to the task cancels a waiting operation, which is retried after one sec
 a second after it is asked to stop. The worker never restarts a container: when it exits, its task has ended.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping
 from typing import Any
 

@@ -4,8 +4,6 @@ Follows SwarmKit's ca/auth.go and manager/manager.go `authorize`. Handshake erro
 grpc-go. Certificates are verified only when a connection is opened, so it stays open after they expire.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from swarmsim.api.messages import (

@@ -5,8 +5,6 @@ role in the store. Issuing a certificate takes two proposals: the request writes
 commit triggers the signing, which writes ISSUED. Keys and bytes are not modelled, but `signing` decides who can sign.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping
 from typing import Any
 

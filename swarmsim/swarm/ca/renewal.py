@@ -3,8 +3,6 @@
 Follows SwarmKit's ca/renewer.go `calculateRandomExpiry` and ca/config.go `LoadSecurityConfig`.
 """
 
-from __future__ import annotations
-
 from random import Random
 
 from swarmsim.errors import EngineError

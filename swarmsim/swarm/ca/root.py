@@ -1,7 +1,5 @@
 """Creates the root CA of a new swarm, named after the host that runs `docker swarm init`."""
 
-from __future__ import annotations
-
 from swarmsim.api.objects import RootCa
 from swarmsim.api.specs import RootCertificate
 

@@ -6,8 +6,6 @@ the new root as the issuer. A node that is down or does not report therefore blo
 removed. When all nodes have converged, a single write installs the new root and new join tokens.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable
 from typing import Any, Protocol
 

@@ -4,8 +4,6 @@ Follows SwarmKit's ca/external.go and server.go `signNodeCert`. If the signing r
 key is not used. During a rotation, the signing root is the new one, and the old root's external CAs are ignored.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

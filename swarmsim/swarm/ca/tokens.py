@@ -4,8 +4,6 @@ The format is `SWMTKN-1-<root digest>-<secret>` or `SWMTKN-2-<FIPS: 0 or 1>-<roo
 node trust the first manager that it contacts: that manager's root certificate must have the same digest.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ and network. These rows are lost and synced together, so swarmsim keeps a single
 any news that the peer gossips about a common network, or in a bulk sync.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 
 from swarmsim.machine import Outbox

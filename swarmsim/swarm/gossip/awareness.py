@@ -4,8 +4,6 @@ A node that misses expected answers, or that others suspect, may itself be the s
 it probes more time.
 """
 
-from __future__ import annotations
-
 from swarmsim.machine import Micros
 
 

@@ -4,8 +4,6 @@ A *statement* is one gossiped fact, such as `Alive`. It is sent `retransmit_mult
 dropped. A newer statement replaces an older one with the same key, whatever its type. `spread` chooses the recipients.
 """
 
-from __future__ import annotations
-
 from bisect import insort
 from collections.abc import Hashable
 from typing import NamedTuple

@@ -4,8 +4,6 @@ Follows networkdb cluster.go `bulkSyncNode` and delegate.go `handleBulkSync`. It
 it reconnects to a failed peer that has not restarted, and every 30 s while rows may be missing (`repair`).
 """
 
-from __future__ import annotations
-
 from swarmsim.machine import STREAM, Address, Outbox
 from . import addresses, network_db
 from .messages import BulkSync, BulkSyncRequest, TableEvent

@@ -3,8 +3,6 @@
 Docker starts from `DefaultLANConfig` and overrides only names, addresses and keys, so the LAN timings apply.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.records import dataclass
 from swarmsim.machine import MILLISECOND, SECOND, Micros
 

@@ -3,8 +3,6 @@
 In a swarm of a thousand nodes, each node tracks a thousand others, and nearly all of those records are identical.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Mapping, MutableMapping, Sequence
 from functools import reduce

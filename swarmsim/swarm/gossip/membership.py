@@ -5,8 +5,6 @@ apply to both gossip and push/pull. `relay` says whether to pass the statement o
 which its origin sends to all nodes directly (`spread`). `Incarnation.born` is the start time of a member's daemon.
 """
 
-from __future__ import annotations
-
 from swarmsim.machine import Outbox
 from swarmsim.trace.events import (
     AccusationRefuted,

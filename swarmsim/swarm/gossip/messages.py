@@ -3,7 +3,6 @@
 Sizes are estimates of the encoded bytes. They matter only when a packet would exceed 1400 bytes.
 """
 
-# No `from __future__ import annotations`: NamedTuple would compile each annotation, which slows the start.
 from collections.abc import Mapping
 from typing import NamedTuple
 

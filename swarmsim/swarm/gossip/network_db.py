@@ -10,8 +10,6 @@ leaves one network, others delete its rows without keeping tombstones, so they c
 Lamport time, and `born` is the start time of a node's daemon.
 """
 
-from __future__ import annotations
-
 from swarmsim.machine import DATAGRAM, Address, Micros, Outbox
 from swarmsim.trace.events import EndpointDropped, EndpointLearned, IngressAwaited, IngressJoined
 from . import addresses

@@ -10,8 +10,6 @@ advances as if every probe had been sent, and only members that need a probe are
 resumes after a pause, the current position in the list is drawn at random.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.machine import DATAGRAM, REPLY, STREAM, Address, Outbox

@@ -4,8 +4,6 @@ It has three purposes: joining (a starting node contacts its bootstrap peers), r
 each second; networkdb cluster.go `reconnectNode`), and repairing what gossip missed (see `repair`).
 """
 
-from __future__ import annotations
-
 from swarmsim.machine import REPLY, STREAM, Address, Micros, Outbox
 from . import bulk_sync, membership, network_db
 from .config import GossipConfig

@@ -1,7 +1,5 @@
 """The state that two nodes exchange in a push/pull: all members and the networks that they are on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 

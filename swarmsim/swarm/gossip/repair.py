@@ -9,8 +9,6 @@ as in Docker. Otherwise the partner is the node's *neighbour*, the next live nam
 neighbour, the whole cluster agrees, and the timer can stop until something changes.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable
 from functools import partial

@@ -11,8 +11,6 @@ nodes observe the same fact, because a rumour that will reach all nodes is not p
 nothing is planned.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Sequence
 from heapq import heappop, heappush
 from random import Random

@@ -3,8 +3,6 @@
 Follows memberlist.go `Memberlist` and networkdb.go `NetworkDB`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import field
 from enum import Enum

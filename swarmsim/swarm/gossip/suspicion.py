@@ -5,8 +5,6 @@ IV-B). If others could confirm a suspicion, it starts with the longest timeout, 
 shortest. An isolated node gets no confirmations, so it is slow to declare all others dead.
 """
 
-from __future__ import annotations
-
 from math import floor, log, log10
 from random import Random
 

@@ -1,7 +1,5 @@
 """The gossip state machine of one node. Its tables dispatch each message and timer to a rule in another file."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

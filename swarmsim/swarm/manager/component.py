@@ -4,8 +4,6 @@ Follows SwarmKit's manager/manager.go `becomeLeader` and `becomeFollower`. Each 
 own SimPy process. It receives one `Committed` message for each commit that changes an object it watches.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.objects import Cluster, Network, Node, Service, Task, Volume
 
 START_ORDER = (

@@ -17,8 +17,6 @@ Two quirks of SwarmKit are kept. Publish statuses are written from the copy that
 node that the scheduler added in the meantime is lost. An error message is stored only if another node succeeded.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Mapping
 from typing import Any
 

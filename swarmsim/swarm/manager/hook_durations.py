@@ -1,7 +1,5 @@
 """Reads the durations that the hooks of a user's component return, or wait for. Not part of SwarmKit."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from math import isfinite

@@ -5,8 +5,6 @@ here, and nothing is really encrypted. Agents receive the keys in their session 
 counter that orders the keys from oldest to newest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Mapping
 from functools import partial
 from typing import Any

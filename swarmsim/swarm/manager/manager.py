@@ -4,8 +4,6 @@ Follows SwarmKit's manager/manager.go. Before a new leader starts the components
 creates the default cluster object, its own node and the predefined networks, if they are missing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from contextlib import suppress
 from typing import Any, ClassVar

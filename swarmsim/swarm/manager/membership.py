@@ -5,8 +5,6 @@ membership/cluster.go. Only the leader changes the membership, one change at a t
 `RaftMembership`, and passes it the requests of the gRPC service with that name.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Generator, Iterable
 from typing import Any, NamedTuple, Protocol

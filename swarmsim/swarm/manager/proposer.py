@@ -7,8 +7,6 @@ leadership is lost, all waiting writes fail with `LeadershipLost`, although one 
 A batch is committed in transactions of up to 200 changes.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from dataclasses import field

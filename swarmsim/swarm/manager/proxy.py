@@ -6,8 +6,6 @@ was sent fails, although the leader may have executed it. After more than ten ti
 immediately. The proxy also relays the dispatcher's messages to the agents connected here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Mapping
 from typing import Any, Protocol
 

@@ -8,8 +8,6 @@ heartbeat or a quorum check), and adds the elapsed ticks before the core handles
 The result is exact, and no tick is lost. A tick that falls due during a disk write runs when the write completes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

@@ -5,8 +5,6 @@ group on its own. To demote a node, it first removes the node from the group, pr
 the role at a later event or retry. A demoted leader transfers leadership, and the next leader removes it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterable, Mapping
 from typing import Any
 

@@ -4,8 +4,6 @@ Follows SwarmKit's manager/drivers/secrets.go. The dispatcher calls the driver w
 The value is validated like any other secret. With `do_not_reuse`, the value applies to that one task only.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple, Protocol
 

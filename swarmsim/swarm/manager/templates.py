@@ -5,8 +5,6 @@ an environment value or a mount. An *action* is the text between the braces. Thi
 are a plain field path or a single identifier, and accepts all others.
 """
 
-from __future__ import annotations
-
 import re
 
 from swarmsim.api.specs import ContainerSpec

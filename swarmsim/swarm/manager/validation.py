@@ -3,8 +3,6 @@
 Each `check_` function raises an `ApiError` with the gRPC status code that SwarmKit returns.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Any, NamedTuple

@@ -13,8 +13,6 @@ disabled.
 The rules of Figure 2 come first, then those of sections 5.4 to 8 and Ongaro's thesis, and then the liveness rules.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from functools import cache
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 Follows `Config` in etcd's raft.go, without asynchronous storage writes, which SwarmKit does not use.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from enum import Enum
 from typing import Protocol

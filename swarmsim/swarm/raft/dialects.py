@@ -20,8 +20,6 @@ to when the election timer is reset:
 the simulator of Howard et al., "Raft Refloated" (OSR 49(1), 2015), including its optional timers for candidates.
 """
 
-from __future__ import annotations
-
 from functools import cache
 from typing import Any, ClassVar
 

@@ -7,8 +7,6 @@ PreVote (9.6), CheckQuorum and its lease (4.2.3 and 6.2), and leadership transfe
 durable. Read next: `replication.py`.
 """
 
-from __future__ import annotations
-
 from .config import ReadOnly
 from .messages import (
     NONE,

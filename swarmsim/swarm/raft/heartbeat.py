@@ -7,8 +7,6 @@ compares the callers' contexts instead, and can confirm a retried read too early
 The leader handles heartbeat responses in `replication.py`, because a response may resume replication.
 """
 
-from __future__ import annotations
-
 from .config import ReadOnly
 from .messages import NONE, Heartbeat, HeartbeatResponse, ReadIndex, ReadIndexResponse, ReadState
 from .progress import Progress

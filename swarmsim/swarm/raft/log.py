@@ -12,8 +12,6 @@ Entries before `first_index` are compacted, but the term of the entry at `first_
 durable entries from the application's storage. Here `stable_to` only moves a pointer, with the same visible result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.errors import Panic

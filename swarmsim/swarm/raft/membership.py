@@ -8,8 +8,6 @@ Follows etcd's confchange/confchange.go, confchange/restore.go, and `stepLeader`
 reaction to a new configuration is in `RawNode.apply_conf_change`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from enum import Enum
 from typing import NamedTuple

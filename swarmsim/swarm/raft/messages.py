@@ -10,7 +10,6 @@ Because messages are tuples, two messages of different classes may compare equal
 Read next: `state.py`, which defines a server's state.
 """
 
-# No `from __future__ import annotations`: NamedTuple would compile each annotation, which slows the start.
 from collections.abc import Sequence
 from enum import IntEnum
 from typing import Any, NamedTuple

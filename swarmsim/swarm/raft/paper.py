@@ -1,7 +1,5 @@
 """Two optional ways in which a server follows the Raft paper instead of etcd. Both combine with any dialect."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.errors import Panic

@@ -9,8 +9,6 @@ Follows etcd's tracker/progress.go, tracker/state.go and tracker/inflights.go. A
 Read next: `replication.py`, which uses these records.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from enum import IntEnum
 

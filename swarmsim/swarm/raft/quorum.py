@@ -4,8 +4,6 @@ Follows etcd's quorum/majority.go and quorum/joint.go. A joint configuration has
 outgoing voters. An empty half agrees to everything, so a normal configuration is a joint one without outgoing voters.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from enum import Enum
 

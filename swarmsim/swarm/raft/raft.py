@@ -17,8 +17,6 @@ machine `RaftNode` in `manager/raft_node`, arranges the I/O in this loop:
 A message that arrives between `ready` and `advance` can be stepped immediately. Its results go into the next Ready.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple

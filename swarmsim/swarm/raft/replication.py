@@ -5,8 +5,6 @@ Follows Figure 2 of the Raft paper (AppendEntries RPC; Rules for Servers, Leader
 A `record` is the leader's `Progress` for one peer, which controls how fast entries are sent (`progress.py`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from .heartbeat import Heartbeats

@@ -4,8 +4,6 @@ Follows etcd's raft.go: `maybeSendSnapshot`, `handleSnapshot`, `restore`, and `s
 is sent in a single chunk, and its data is opaque to Raft. `replication.py` decides when to send one.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from .membership import Membership

@@ -13,8 +13,6 @@
 Read next: `election.py`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from enum import IntEnum, StrEnum
 from typing import Any, ClassVar, NamedTuple

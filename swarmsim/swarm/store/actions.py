@@ -1,7 +1,5 @@
 """Defines the store changes that are proposed through Raft and seen by components (api/raft.proto `StoreAction`)."""
 
-from __future__ import annotations
-
 from enum import IntEnum
 from typing import Any, NamedTuple
 

@@ -4,8 +4,6 @@ The description comes from the committed change, not from the call. It is theref
 `tx.update`, and is recorded even if the component's manager loses leadership before it learns of the commit.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.objects import Node, Service
 from swarmsim.api.specs import Replicated
 from swarmsim.api.states import UPDATE_PAUSED, Availability, NodeRole, UpdateState

@@ -5,8 +5,6 @@ Iteration is in order of creation, so nothing depends on hashing. SwarmKit's sto
 of their random ids; readers whose result depends on that order use `api.ids.by_id`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 

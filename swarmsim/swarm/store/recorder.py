@@ -5,8 +5,6 @@ also numbers the tasks of each slot (their `generation`), and each distinct set 
 task outdated. Checks therefore need only the trace. A hash of those fields would let a reader test guesses of a secret.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container
 from typing import Any
 

@@ -4,8 +4,6 @@ The leader calls a function with a `Transaction`. The collected actions are then
 committed. A transaction reads its own writes. An error discards all changes. Error texts are SwarmKit's.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.api.objects import Config, Secret, Task

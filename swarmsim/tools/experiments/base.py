@@ -6,8 +6,6 @@ seed instead. `samples` returns the measurements for each curve, for both tables
 the published values.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Executor

@@ -4,8 +4,6 @@ AvailSim and "Raft Refloated" start each trial this way. All servers are switche
 ones are switched on a millisecond later. The measure is the time from then to the first leader, and the terms needed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 

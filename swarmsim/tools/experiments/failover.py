@@ -6,8 +6,6 @@ on loopback). Each was measured from killing the leader at a random time until a
 Nothing is fitted.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from statistics import fmean
 from typing import NamedTuple

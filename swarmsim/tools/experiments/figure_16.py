@@ -9,8 +9,6 @@ first heartbeat.
 The raw data is in usableFormat.csv at github.com/heidi-ann/ocaml-raft-data.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import partial
 from statistics import fmean

@@ -5,8 +5,6 @@ For a while, all messages to and from some nodes are held back, and delivered at
 three additions is tried alone, then all together. Only the published totals are available for comparison.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 from functools import partial

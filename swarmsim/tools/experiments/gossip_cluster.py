@@ -4,8 +4,6 @@ Its nodes run the swarm's own gossip code on simulated hosts and a simulated net
 the cluster can be formed in any way, with any memberlist settings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from swarmsim.machine import MILLISECOND, Address, Micros

@@ -4,8 +4,6 @@ Each node retransmits an update 4 * ceil(log10(n + 1)) times, each time to a ran
 likely just before that number grows: with 9, 99 and 999 nodes. A missed update arrives with the next push/pull.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from math import hypot
 from statistics import fmean

@@ -6,8 +6,6 @@ from an independent model of memberlist's rules. On average, the first probe sta
 another.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial

@@ -7,8 +7,6 @@ retransmissions doubles from nine nodes to ten, so the miss rate drops there.
 Docker's own tests measure NetworkDB this way, in virtual time, with all nodes gossiping at the same times.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from math import hypot
 from statistics import fmean

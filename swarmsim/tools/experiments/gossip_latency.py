@@ -5,8 +5,6 @@ needs whole rounds of 200 ms. Real daemons start at random times and gossip out 
 measurement of that case is published, so it is compared with an independent model of the rules.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from statistics import fmean
 from typing import NamedTuple

@@ -9,8 +9,6 @@ The published analyses omit the empty entry that a leader appends at the start o
 that rule (`without: [empty-entry]`). The extra column `SwarmKit` runs etcd's Raft as a swarm does, with the entry.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Compares a measured distribution with one for which only quantiles were published."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from statistics import fmean
 from typing import NamedTuple

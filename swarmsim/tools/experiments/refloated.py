@@ -16,8 +16,6 @@ The variants differ in a candidate's timeout:
 The authors' 27 curves with fewer or more servers that can win are omitted, because we have no quantiles for them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from statistics import NormalDist
 from typing import Any, NamedTuple

@@ -4,8 +4,6 @@ Suppose that s of n servers are available, timeouts are uniform over a range, an
 that range. The first election is split if the first c = s - floor(n/2) + 1 servers time out within one latency.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import comb
 from typing import NamedTuple

@@ -7,8 +7,6 @@ Each published curve has 10,000 trials. Only ten of them lie beyond the 99.9th p
 few percent. We run six times as many trials, so that the remaining error is mostly in the published values.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from statistics import fmean
 from typing import NamedTuple

@@ -6,8 +6,6 @@ By default, faults may affect all nodes and last up to 100 s, or about 5 minutes
 100 s, a worker is sometimes off for that whole time. A node that leaves by force counts permanently.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import inf
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Decides whether a smaller scenario still has a failure, and simulates no more than that takes."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from swarmsim.analysis.checks.outcome import DIFFERS, WORSE

@@ -5,8 +5,6 @@ has not tested it, and is UNKNOWN unless a run failed. The usual cause is a name
 lists the names that the runs had. Runs without a result, such as those in which the component raised, are not counted.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from swarmsim.analysis.checks.warnings import COMPONENT, Unused

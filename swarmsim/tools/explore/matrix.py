@@ -4,8 +4,6 @@ Each cell is the base scenario with one entry, `{when: {event: …}, crash: …,
 result is a `CrashOutcome`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from enum import IntEnum

@@ -1,7 +1,5 @@
 """Lists the ways in which a scenario can be made smaller. Each *reduction* yields candidates for `shrink.minimize`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Iterator, Mapping
 from functools import partial

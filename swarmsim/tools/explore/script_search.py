@@ -1,7 +1,5 @@
 """Runs a user's command under each fault on its writes, and then under random faults (docs/scripts.md#explore)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import partial

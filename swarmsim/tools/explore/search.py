@@ -18,8 +18,6 @@ If a run ends with a service that is impossible, or with an update that is stuck
 that repair this (`repairs`). The outcome of the seed is then that of the longer run.
 """
 
-from __future__ import annotations
-
 import re
 import traceback
 from collections.abc import Iterable, Iterator

@@ -17,8 +17,6 @@ No key of a scenario asks for the verdict *survives*. If that one fails, the sce
 of `--failure`, and the option is applied to each candidate.
 """
 
-from __future__ import annotations
-
 import os
 import traceback
 from collections.abc import Callable, Mapping, Sequence

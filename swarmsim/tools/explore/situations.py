@@ -7,8 +7,6 @@ if `--first` stops at a failure. In `--json`, `situations` has the number of `ru
 of `times` in all. Each line of a `--log` has the counts of its run.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from typing import Any

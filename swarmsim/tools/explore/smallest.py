@@ -9,8 +9,6 @@ therefore sometimes remove more. Every candidate starts from the beginning, beca
 differs costs as much as it saves.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import replace

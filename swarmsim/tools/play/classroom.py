@@ -10,8 +10,6 @@ A lesson can use several scenarios, called *scenes*. They are numbered from 0, a
 settings that are sent to the page (`Viewer.setup`) have the current lesson and scene under the key `place`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 

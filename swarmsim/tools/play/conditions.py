@@ -3,8 +3,6 @@
 All conditions are evaluated from the trace and the recorded state of the Raft servers.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Fetches pinned packages with the user's own `npm`, and verifies their checksums."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import shutil

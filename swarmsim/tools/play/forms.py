@@ -1,7 +1,5 @@
 """Describes the form for each action that a cluster offers, and parses the values typed into the forms."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator, Mapping
 from itertools import count
 from typing import Any, Literal, get_args, get_origin

@@ -1,7 +1,5 @@
 """Provides the functions that the static site's web worker calls by name (static/worker.js). All return JSON text."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable

@@ -4,8 +4,6 @@ Each step plays the scenario's timeline up to a given time. In the final challen
 `classroom` runs lessons, and `conditions` evaluates their facts and goals.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A value can have been copied to the nodes' names, labels and plugins, and from t
 the whole scenario. Whether that changes the run, as it does for a role or a duration, is decided by running both.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Describes a scenario's nodes as the rows of the page's form, and builds the cluster that an edited form asks for."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, Literal
 

@@ -4,8 +4,6 @@ The file becomes the `content` of the stack, so nothing is read from or written 
 files count as empty, and each variable without a value gets a stand-in.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from posixpath import normpath
 from typing import Any, NamedTuple

@@ -3,8 +3,6 @@
 A stack is allowed if the scenario carries its `content`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any

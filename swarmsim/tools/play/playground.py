@@ -21,8 +21,6 @@ The Raft example is textbook Raft, like the Raft lessons, so the first term and 
 whereas `swarmsim play --raft` starts before the first election.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Generator
 from importlib.resources import files

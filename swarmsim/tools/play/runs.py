@@ -5,8 +5,6 @@ A request names its run in `run`. Without that key, it uses the default run, whi
 that the server does not hold gets an error with `dropped`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

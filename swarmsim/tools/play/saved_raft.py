@@ -1,7 +1,5 @@
 """Makes the saved test of a Raft cluster independent of the winners of its elections, which differ between seeds."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 

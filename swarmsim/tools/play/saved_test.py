@@ -7,8 +7,6 @@ It either reads the user's stack files, or carries copies of them. Of the versio
 only the last can be on the disk, so the earlier ones are always copies.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Generator, Iterator, Mapping, Sequence

@@ -16,8 +16,6 @@ An answer has `ok` or an `error`, the run's time `now`, and its `actions`. Times
 `now`, and can be up to ten minutes later. Repeat `advance` until `now` reaches `to`, or `stopped` gives a reason.
 """
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 from collections.abc import Awaitable, Callable, Sequence

@@ -19,8 +19,6 @@
     save                              return `file`, its `name`, the `command` that runs it, and that run's `digest`
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace

@@ -12,8 +12,6 @@ bytecode, which shortens the start. licenses.txt lists the contents. A rebuild r
 all others.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

@@ -4,8 +4,6 @@ A story is the same for every student, so the answers are computed once, when th
 columns that fit on a phone.
 """
 
-from __future__ import annotations
-
 from swarmsim.analysis.history import History
 from swarmsim.analysis.report import tables
 from swarmsim.errors import ApiError, SwarmsimError

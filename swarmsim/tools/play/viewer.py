@@ -18,8 +18,6 @@ An answer has `ok` (otherwise `error`, and `stale` for an outdated revision), `n
 `actions` when they have changed.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping
 from typing import Any

@@ -5,8 +5,6 @@ creates. If the command of `serve` ends by making all hosts leave, the checks ju
 requests.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

@@ -3,8 +3,6 @@
 The command's run without faults defines its goal. `damage.py` finds what it must not do even if it reports failure.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -5,8 +5,6 @@ just scaled a service, the swarm runs on without it. That time can make such a c
 controller may have been stopped in the middle of its work.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict

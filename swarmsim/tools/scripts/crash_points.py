@@ -8,8 +8,6 @@ A program that is only slow is correct. So a point fails only if it also fails w
 program, and in a run that is long enough for its next rounds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from math import ceil

@@ -1,7 +1,5 @@
 """Finds the damage that a script has done itself, which no fault excuses (docs/scripts.md#the-verdict)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.analysis.checks import ScenarioBinding

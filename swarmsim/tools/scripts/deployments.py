@@ -6,8 +6,6 @@ A service is ready if all its new tasks have run, are not rolled back, and do no
 after it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import NamedTuple

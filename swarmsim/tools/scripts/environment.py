@@ -3,8 +3,6 @@
 The configuration is logged in, with placeholders, to the registries of `--private-image`.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import os

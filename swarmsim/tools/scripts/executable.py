@@ -1,7 +1,5 @@
 """Inspects a user's command before it runs: which files it names, and whether the system can start it."""
 
-from __future__ import annotations
-
 import codecs
 import os
 import re

@@ -18,8 +18,6 @@ The guard cannot see these clients, which still use the simulation unless DOCKER
 registry is on `localhost` or `docker` is not found through PATH.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

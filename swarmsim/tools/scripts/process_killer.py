@@ -5,8 +5,6 @@ After the last two, `serve` instead sends SIGTERM to its command and reports how
 SIGTERM and SIGKILL.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import secrets

@@ -3,8 +3,6 @@
 Each belongs to a commit, so their number follows the changes and the kinds of read, and not the number of polls.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from operator import attrgetter

@@ -1,7 +1,5 @@
 """The records of one run of a user's command: as it was observed, and as it was judged."""
 
-from __future__ import annotations
-
 import os
 from collections import Counter
 from dataclasses import dataclass

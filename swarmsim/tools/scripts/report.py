@@ -1,7 +1,5 @@
 """Turns the judgement of a command into its result: the line of the check *command*, and warnings."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

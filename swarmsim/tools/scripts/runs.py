@@ -5,8 +5,6 @@ has faults. A run that tried another daemon, or sent no request although its man
 repeated. No run starts after it, and those under way are stopped.
 """
 
-from __future__ import annotations
-
 import asyncio
 import sys
 import tempfile

@@ -8,8 +8,6 @@ timeouts, and the clocks of other shells and of languages other than Python. The
 report that a file's time was read.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 import shutil

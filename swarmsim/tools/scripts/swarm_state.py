@@ -8,8 +8,6 @@ differing word. All other values must be equal, even a count of attempts, or a r
 twice.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter, defaultdict

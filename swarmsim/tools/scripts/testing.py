@@ -1,7 +1,5 @@
 """`ServedSwarm`, the class behind the `docker_swarm` fixture (docs/serve.md#test-a-script-with-pytest)."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shlex

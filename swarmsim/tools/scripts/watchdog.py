@@ -1,7 +1,5 @@
 """Gives up a command whose run would fill the disk or never end. Only the limit on output applies to scripts."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 from typing import IO

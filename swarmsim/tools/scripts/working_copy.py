@@ -13,8 +13,6 @@ limit. The copy is removed when the run ends, and with it any new file such as `
 All runs share sockets, unreadable files, Git LFS objects, and any path that starts with an unexpanded `~`.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import os

@@ -5,8 +5,6 @@ Unlike Docker, the server accepts versions 1.24 to 1.39, with one warning, and `
 `NetworkSettings`, and empty fields of images.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.errors import ApiError

@@ -6,8 +6,6 @@ therefore delay its read of the service until the next poll that could change it
 the response, so that the period ends on the CLI's clock when it ends in the simulation.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Hashable

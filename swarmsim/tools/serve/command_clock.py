@@ -12,8 +12,6 @@ Without /proc, a sleep ends once the command has sent no request for 1% of its l
 A command that does not sleep counts as working for 2 s, or for 0.5 s if it reads a stream.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import socket

@@ -11,8 +11,6 @@ unused event stream. If it stayed open, `docker stats` would seem to be waiting 
 printing.
 """
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass, field
 from typing import Any

@@ -4,8 +4,6 @@ Follows daemon/inspect.go and cluster/executor/container in moby. A container's 
 created by `docker run` has no service.
 """
 
-from __future__ import annotations
-
 import re
 from ipaddress import ip_interface
 from typing import Any

@@ -1,7 +1,5 @@
 """Injects faults into a running server and controls its clock, for `swarmsim inject` and the pytest fixture."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from typing import Any

@@ -6,8 +6,6 @@ The server is the one that `--socket-dir` or SWARMSIM_SOCKET_DIR names, else the
 the only one that is running.
 """
 
-from __future__ import annotations
-
 import http.client
 import json
 import os

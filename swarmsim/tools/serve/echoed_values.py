@@ -7,8 +7,6 @@ A session that is saved after a failure has placeholders for all other values to
 ones, so a variable that a client only sent back refers to them. Otherwise the replay would replace the service's tasks.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from typing import Any

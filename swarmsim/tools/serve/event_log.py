@@ -3,8 +3,6 @@
 Follows daemon/events.go in moby.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from itertools import takewhile

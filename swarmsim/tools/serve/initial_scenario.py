@@ -1,7 +1,5 @@
 """Builds the scenario that a server starts from. Imports no web framework."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

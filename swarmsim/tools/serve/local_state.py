@@ -1,7 +1,5 @@
 """The part of a daemon's state that no task depends on, which is therefore kept outside the simulation."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from swarmsim.api import docker_json as dj

@@ -4,8 +4,6 @@ A crash loop records about 25,000 events per replica and simulated hour. The ser
 simulation stops at a million, plus 50 for each task.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from swarmsim.runner.live import Simulation

@@ -1,7 +1,5 @@
 """Advances a live simulation in step with the wall clock, and converts its times to wall-clock timestamps."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time

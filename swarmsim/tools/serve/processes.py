@@ -1,7 +1,5 @@
 """Inspects a command's processes through Linux's /proc, to tell whether any of them is still working."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Collection, Iterable

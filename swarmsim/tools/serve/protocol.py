@@ -1,7 +1,5 @@
 """The HTTP layer shared by all routes: API versions, headers, errors, size limits and streams (moby api/server)."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -4,8 +4,6 @@ No answer is made up, apart from the error of a manager without a leader. A read
 comes sooner, or because a container has really been killed.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping

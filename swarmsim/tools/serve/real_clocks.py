@@ -7,8 +7,6 @@ command that hangs in a Go, Node, Perl or similar program that starts other prog
 that names one of the real times in `_REAL_TIMES`, whether or not that line runs.
 """
 
-from __future__ import annotations
-
 import functools
 import itertools
 import os

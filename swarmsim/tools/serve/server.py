@@ -1,7 +1,5 @@
 """The server of `swarmsim serve`: connects a live simulation to its clock, sockets and routes."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import secrets

@@ -3,8 +3,6 @@
 `uvicorn.Server` is not used, because it cannot close and reopen a single socket, as a host's crash requires.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import os

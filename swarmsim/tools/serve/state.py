@@ -1,7 +1,5 @@
 """The state that a server's routes and its control socket share."""
 
-from __future__ import annotations
-
 import hashlib
 from collections import Counter
 from collections.abc import Awaitable, Callable

@@ -7,8 +7,6 @@ Without a command, the API's timestamps are wall-clock times, but the CLI's list
 ages. Without `--detach`, the CLI then watches a new service for five real seconds.
 """
 
-from __future__ import annotations
-
 import re
 import weakref
 from collections.abc import Callable

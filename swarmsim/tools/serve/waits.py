@@ -1,7 +1,5 @@
 """Tells what the threads of a blocked process wait for, from the system calls that Linux's /proc shows."""
 
-from __future__ import annotations
-
 import platform
 from contextlib import suppress
 from typing import Literal

@@ -7,8 +7,6 @@ A write is named by what it does, such as `update service shop_web`, and not by 
 With `fail_rollout`, the request's new tasks fail to start until the command updates that service again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from fnmatch import fnmatchcase

@@ -23,8 +23,6 @@ has no outage at all any more, a strict run fails.
 #   was stored with its time so far, as if it had recovered.
 # - Files not listed under `vacant nodes`: the outage of a global service ended when its node was marked DOWN.
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 A cause has no times, tasks or nodes, because those differ from seed to seed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.analysis.checks.outcome import Outcome

@@ -1,7 +1,5 @@
 """Sums up for `test` and pytest what the components from the options mean for all files together."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.analysis.checks.warnings import COMPONENT, Unused, is_idle_component, unused_in_all

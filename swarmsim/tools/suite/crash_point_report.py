@@ -1,7 +1,5 @@
 """Collects the results of `test --crash-points` for one file and seed, in groups of points with the same effect."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """The interface of what `test --crash-points` interrupts, and the leader. `scripts/crash_points.py` has programs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any, Protocol

@@ -4,8 +4,6 @@ Each point becomes an ordinary scenario: the user's, with a `crash_point` in one
 and without the expectations that the interruption itself would break. `analysis/judging/same_end.py` judges its run.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial

@@ -4,8 +4,6 @@ For those releases, a service is under-replicated while fewer tasks count than i
 number. Replicas that are still missing at the end of the run count from the time at which they were first desired.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.analysis.history import History

@@ -7,8 +7,6 @@ The mutants break restarts, starts, stops, updates, placement, failure detection
 Others make the scenario's faults or commands ineffective, or drop its components and disabled rules.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial

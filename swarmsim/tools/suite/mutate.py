@@ -5,8 +5,6 @@ It repeats a run with each mutant, a deliberately broken swarm. An expectation t
 Each mutant costs up to one more run per file and seed. A file fails only if an expectation is untested with every seed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from dataclasses import replace
 from typing import Any

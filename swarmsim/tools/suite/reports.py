@@ -66,8 +66,6 @@ Each cause has a `kind`, a sentence (`text`), and lists of `nodes` and `services
   this `error`.
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Iterable, Sequence

@@ -5,8 +5,6 @@ although the swarm did not recover, an extra line explains why. Violations that 
 counted separately, as expected.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Container, Iterator
 from dataclasses import dataclass, field

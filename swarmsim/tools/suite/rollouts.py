@@ -4,8 +4,6 @@ A correct program should pass them, so they give a controller more time, and lea
 itself would break.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

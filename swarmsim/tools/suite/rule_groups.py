@@ -6,8 +6,6 @@ first, and then the part that the others depend on. The files that a user's comp
 those that broke different invariants.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from pathlib import Path

@@ -5,8 +5,6 @@ no invariant broke, a file of the regression suite names its own rule and folder
 or the trouble began with a wrong answer to a command, which is the API's fault.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -6,8 +6,6 @@ deployed alone and was found in a folder that also has scenarios. Named on the c
 `--set` applies to every file, and the stack options to all stack files.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import time

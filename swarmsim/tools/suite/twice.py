@@ -1,7 +1,5 @@
 """Implements `swarmsim test --twice`: repeats a run in a new interpreter with a different PYTHONHASHSEED."""
 
-from __future__ import annotations
-
 import os
 import pickle
 import subprocess

@@ -3,8 +3,6 @@
 Commas inside brackets do not separate values, so `without=none,restart-delay,[restart-delay,orphaning]` has three.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from decimal import Decimal

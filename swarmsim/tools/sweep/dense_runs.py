@@ -4,8 +4,6 @@ There is a run for each entry with a rate, because another entry may end its out
 longest planned faults also get one each. Repairs keep their length, so the outages have about their real length.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from math import ceil, sqrt

@@ -3,8 +3,6 @@
 Quantiles are computed as in the published tables: `sorted(values)[int(p * n)]`, without interpolation.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Mapping, Sequence
 from math import exp, sqrt

@@ -1,7 +1,5 @@
 """Formats the numbers and intervals in the reports of a sweep."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from decimal import Decimal

@@ -10,8 +10,6 @@ sweep that is too large is refused with an estimate of its cost. The module of a
 from the file's folder or the current one. The function may return `math.inf` for "never".
 """
 
-from __future__ import annotations
-
 import os
 import re
 import time

@@ -33,8 +33,6 @@ Rates, means, medians, percentiles and differences have a `value`, and a 95% con
 bound is `null` if there are too few seeds. An infinite value is the string `"inf"` or `"-inf"`.
 """
 
-from __future__ import annotations
-
 import csv
 import io
 import re

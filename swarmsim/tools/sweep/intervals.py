@@ -4,8 +4,6 @@ Recovery times have steps and long tails, and a run that never recovers counts a
 of these, and need no random resampling.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 from functools import lru_cache

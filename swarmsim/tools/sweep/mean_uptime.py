@@ -9,8 +9,6 @@ A run that was not measured to its end counts as far as it was measured. The res
 the uptime then has no lower bound.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from decimal import Decimal

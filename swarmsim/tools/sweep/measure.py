@@ -3,8 +3,6 @@
 Each run gets a new measure, which a picklable factory creates in the worker process: a class, or a `partial` of one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Protocol
 

@@ -3,8 +3,6 @@
 The stack as it is and each change are the variants of a sweep, so they meet the same failures.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack
 from functools import cached_property, partial

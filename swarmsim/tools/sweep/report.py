@@ -1,7 +1,5 @@
 """Words the report of a sweep. With faults at a rate, it begins with `uptime_report`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from math import isnan
 

@@ -1,7 +1,5 @@
 """Sums up the downtime of one run for `mean_uptime`, and tells planned downtime from that by chance."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Runs variants on the same seeds, in batches, for `sweep` and for the ranking of `survive`."""
 
-from __future__ import annotations
-
 import gc
 import signal
 from collections.abc import Callable, Iterable, Mapping, Sequence

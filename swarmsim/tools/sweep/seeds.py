@@ -4,10 +4,9 @@ A worker process receives the scenario as plain data, builds it, and runs a chun
 the measured values, never a trace. The result does not depend on the number of workers.
 """
 
-from __future__ import annotations
-
 import inspect
 import os
+from annotationlib import Format
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import Executor
 from contextlib import AbstractContextManager
@@ -70,7 +69,7 @@ def sweep[T](
 
 def _takes_arguments(function: Any, count: int) -> bool:
     try:
-        inspect.signature(function).bind(*range(count))
+        inspect.signature(function, annotation_format=Format.FORWARDREF).bind(*range(count))
     except TypeError:
         return False
     except ValueError:  # a built-in without a signature, such as `bool`

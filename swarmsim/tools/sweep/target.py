@@ -1,7 +1,5 @@
 """Decides whether each variant meets `--target`, with as few seeds as that takes (docs/sweeps.md#meet-a-target)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from math import ceil
 from statistics import NormalDist

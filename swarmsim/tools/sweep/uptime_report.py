@@ -1,7 +1,5 @@
 """Words the report of a sweep with faults at a rate: the answer, its tables, and what the intervals rest on."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from swarmsim.analysis.checks.uptime_summary import describe_cause, describe_shares

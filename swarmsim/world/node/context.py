@@ -1,7 +1,5 @@
 """The settings and objects that all nodes of a cluster share."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from swarmsim.swarm.ablation import Difference

@@ -6,8 +6,6 @@ failed one is retried with each message, because a clock may have been corrected
 messages are inspected only while two managers cannot connect.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 

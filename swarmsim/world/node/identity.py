@@ -1,7 +1,5 @@
 """The data that a node starts from: its stored identity, a join request, or the state of a pre-formed cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

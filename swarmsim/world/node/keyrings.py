@@ -13,8 +13,6 @@ retired keys, and may switch to one of them. That is left out, because it gives 
 `Network.ciphers` is set only while some node cannot decrypt another node's packets.
 """
 
-from __future__ import annotations
-
 from itertools import product
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Creates the machines that run only on the leader: the dispatcher, the scheduler, the orchestrators and so on."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from swarmsim.machine import Machine

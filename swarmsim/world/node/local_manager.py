@@ -3,8 +3,6 @@
 A `cause` parameter is the sequence number of the trace event that led to the call.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A manager's files on its host's disk: the Raft log, and the keys that encrypt it."""
 
-from __future__ import annotations
-
 from swarmsim.machine import DiskFull
 from swarmsim.swarm.manager.raft_node.force_new_cluster import remove_other_members
 from swarmsim.swarm.manager.raft_node.storage import Keys, LogRefused, RaftStorage

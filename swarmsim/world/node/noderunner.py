@@ -5,8 +5,6 @@ restarted. Any other node is restarted after 200 ms, then 400 ms, and so on up t
 wait, and is reset only when the engine restarts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping
 from typing import Any
 

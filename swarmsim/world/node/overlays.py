@@ -26,8 +26,6 @@ a few seconds earlier or later. Other differences from Docker:
 - A node whose gossip starts after a member has fallen silent never hears of that member.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Generator, Iterator
 from itertools import pairwise

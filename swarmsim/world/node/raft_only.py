@@ -3,8 +3,6 @@
 The member, its disk and its network are the same as in a swarm, but its store is empty.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -12,8 +12,6 @@ Nothing is skipped during any other network fault, such as a partition of one po
 skipped if they differ from SwarmKit's.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from math import prod, sqrt

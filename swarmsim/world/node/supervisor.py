@@ -4,8 +4,6 @@ Follows SwarmKit's node/node.go. Every node runs an agent and gossip. It runs a 
 manager role.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterable, Mapping
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any

@@ -5,8 +5,6 @@ them should run. This file creates the agent and gossip, and `local_manager` cre
 parameter is the sequence number of the trace event that led to the call.
 """
 
-from __future__ import annotations
-
 import math
 import re
 

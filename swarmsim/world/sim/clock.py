@@ -8,8 +8,6 @@ cost one small allocation, where a SimPy timeout with a value costs several.
 This is the only file that uses SimPy's private attributes, which is why `pyproject.toml` limits SimPy's version.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from heapq import heapify, heappush
 from math import inf

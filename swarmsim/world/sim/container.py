@@ -1,7 +1,5 @@
 """A container's state, and the part of the engine's interface that `program`, `memory` and `shutdown` use."""
 
-from __future__ import annotations
-
 from dataclasses import field
 from typing import Any, Protocol
 

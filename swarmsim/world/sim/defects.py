@@ -1,7 +1,5 @@
 """Describes hosts that cannot start a container, while their engines and their running containers keep working."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Protocol
 

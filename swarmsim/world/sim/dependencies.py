@@ -19,8 +19,6 @@ A service that needs itself needs another of its replicas. A service of another 
 such as `data_db`. A service's own `needs` override those that `--depends-on-as-needs` derives.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping
 from itertools import chain
 from typing import NamedTuple

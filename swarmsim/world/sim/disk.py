@@ -8,8 +8,6 @@ back as `machine.CorruptedValue`.
 Checksums are not computed. The disk marks damaged values, and software that would use checksums looks at the mark.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import partial
 from random import Random

@@ -8,8 +8,6 @@ each effect that the handler yields. The next stimulus waits until that handler 
 An idle process is woken within the event that delivers the stimulus (see `clock.ImmediateProcess`).
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Collection, Generator, Mapping
 from heapq import heappop, heappush

@@ -14,8 +14,6 @@ the previous one ended:
 * After a graceful stop, the agent has stopped and removed all containers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import field
 from functools import cached_property

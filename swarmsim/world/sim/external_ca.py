@@ -1,7 +1,5 @@
 """External certificate authorities, as seen by managers. They sign instantly unless a fault is active."""
 
-from __future__ import annotations
-
 from random import Random
 
 from swarmsim.api.records import dataclass

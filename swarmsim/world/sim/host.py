@@ -1,7 +1,5 @@
 """A simulated computer: its disk, the drivers that run its software, and how it crashes and starts."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Mapping
 from itertools import count

@@ -1,7 +1,5 @@
 """Lists the specs whose tasks are known to fail, because they have failed on a real swarm (`api.present`)."""
 
-from __future__ import annotations
-
 from swarmsim.api.objects import Task
 from swarmsim.api.present import Failure, FailureKind
 from swarmsim.api.specs import ServiceSpec

@@ -1,7 +1,5 @@
 """A one-way link between two hosts: its latency, its packet loss, and the ordering of its TCP streams."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from random import Random

@@ -6,8 +6,6 @@ If the containers use more than the host has, the kernel kills the largest until
 code 137: the node stays READY, and the scheduler still counts only reservations. Hosts have no swap.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.specs import ResourceRequirements
 from swarmsim.trace.events import OutOfMemory
 from .container import Container, Runtime

@@ -14,8 +14,6 @@ decides. Otherwise delays add up and losses combine, because faults can overlap.
 While the network is *quiet* (no fault can affect an exchange), machines skip heartbeats and probes to save time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Generator, Iterable, Sequence
 from functools import partial
 from random import Random

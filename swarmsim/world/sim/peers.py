@@ -16,8 +16,6 @@ Agents do not have this delay: they open a new connection for each session, and 
 know. With `only: raft` or other Raft `rules`, no connection backs off.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Collection, Generator
 from random import Random

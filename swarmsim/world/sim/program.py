@@ -8,8 +8,6 @@ With the reaction `exit`, the code is the container's `x-sim: {exit: ...}`, or e
 reaction `unhealthy` is the same as `fail`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from swarmsim.api.health import Health, HealthProbes, health_check

@@ -6,8 +6,6 @@ by digest. A digest is derived from the image's name and the number of pushes.
 If a scenario does not mention the registry, images cannot change, and digests are left out.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from hashlib import sha256

@@ -4,8 +4,6 @@
 SHA-512 and not with the process's hash seed.
 """
 
-from __future__ import annotations
-
 from random import Random
 
 

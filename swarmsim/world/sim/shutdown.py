@@ -4,8 +4,6 @@ A container that hangs does not handle SIGTERM until it works again, so it uses 
 SIGKILL, the engine gives up. The signals stay pending, and take effect when the container can receive them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from swarmsim.api.engine import KILL_TIMEOUT, ContainerError

@@ -5,8 +5,6 @@ from both the leader and the nodes. Calls are idempotent, as CSI requires. Respo
 a host without the plugin, every call fails.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field
 from typing import Any

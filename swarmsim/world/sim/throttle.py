@@ -4,8 +4,6 @@ A `Throttle` holds back incoming packets between the network and the host's mach
 host gets one only when it is first slowed or frozen, so other hosts have no overhead.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from random import Random
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Asks `run`, `plan`, `survive` and a baseline about the same change to one service."""
 
-from __future__ import annotations
-
 import json
 from contextlib import redirect_stdout
 from io import StringIO

@@ -1,7 +1,5 @@
 """What a fix costs, for restarts that the tests describe directly."""
 
-from __future__ import annotations
-
 from functools import cache
 from typing import Any
 

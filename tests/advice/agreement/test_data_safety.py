@@ -1,7 +1,5 @@
 """`plan`, `survive` and `sweep --target` agree on whether a design is safe for its data."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """`plan` and `survive` give the same reason why a harm only warns."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

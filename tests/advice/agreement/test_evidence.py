@@ -1,7 +1,5 @@
 """An error needs evidence, and a fix must help."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Applies the overrides, diffs, hints and options that reports offer, and checks that each does what it says."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The folders, versions and variables of well-known images decide a plan, and what is not known is listed."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

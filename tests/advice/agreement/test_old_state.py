@@ -1,7 +1,5 @@
 """Not knowing what runs is never "unchanged"."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Every proposed change is judged, and `plan` finds no harm in it but the one that is printed with it."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`run`, `plan`, `survive` and baselines agree on whether data is lost, and so does a marker file."""
 
-from __future__ import annotations
-
 import operator
 import posixpath
 from functools import partial

@@ -1,7 +1,5 @@
 """The YAML that a report prints can be pasted into a file and read back."""
 
-from __future__ import annotations
-
 import ast
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`plan` and `survive --baseline` name each protection that a change has removed, and no other."""
 
-from __future__ import annotations
-
 import json
 from copy import deepcopy
 from pathlib import Path

@@ -1,7 +1,5 @@
 """All commands fail for a database whose image refuses one of its mounts, and only for that."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

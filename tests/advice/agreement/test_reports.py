@@ -1,7 +1,5 @@
 """What a plan says about requests and about a failed deploy, and what no report may contain."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

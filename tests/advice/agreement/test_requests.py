@@ -1,7 +1,5 @@
 """Requests are counted on the paths of the entry points, and advice on Traefik works as it is printed."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Without given nodes, `plan` and `survive` judge one node and several, and lead with the likely shape."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

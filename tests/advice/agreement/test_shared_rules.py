@@ -1,7 +1,5 @@
 """`plan` and `survive` have the same rules and the same ranking, and say what they did not check."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

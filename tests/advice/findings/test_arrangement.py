@@ -1,7 +1,5 @@
 """How findings are ranked, joined and folded."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Runs `swarmsim plan` on two versions of a stack that a test describes."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import dataclass

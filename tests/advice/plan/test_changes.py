@@ -1,7 +1,5 @@
 """What happens to each service, what Docker refuses, and what it ignores."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

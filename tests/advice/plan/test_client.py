@@ -1,7 +1,5 @@
 """What `docker stack deploy --detach=false` does, and what it does not notice."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from typing import Any

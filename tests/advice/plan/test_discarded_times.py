@@ -1,7 +1,5 @@
 """A measured start that is not simulated keeps its length, so a slower service never gets a better verdict."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime, timedelta
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A service that is down, and whose repair is not certain, fails `--max-downtime`. The report says what to do."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.advice.why.dumps import CRASHES, save_dump, write_stack

@@ -1,7 +1,5 @@
 """What a deploy does to data, quorums and downtime, and whether it finishes. Each rule has a safe counterpart."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Tests which `x-sim` settings the running containers get, and what a plan says about a deploy that fails."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """A plan says when its result depends on the order in which Docker deploys the services."""
 
-from __future__ import annotations
-
 import pytest
 
 from .conftest import ONE_NODE, PlanChange

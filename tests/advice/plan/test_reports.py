@@ -1,7 +1,5 @@
 """The outputs of a plan."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """What a deploy does although Docker reports nothing: updates that stop, routes that end, changes without effect."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Plans that start from a real swarm, a dump of one, or a git revision."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

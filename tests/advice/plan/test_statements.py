@@ -1,7 +1,5 @@
 """A plan gives whole figures, and marks what it only assumes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A plan does not depend on the user's settings for git and docker, or on networks that Docker never lists."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

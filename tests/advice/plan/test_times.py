@@ -1,7 +1,5 @@
 """A plan uses measured times, says where each time comes from, and passes no limit on a guess in silence."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Adding an unrelated service changes no verdict on the others."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A database's new version is reported once, and accepting one of its harms does not hide the other."""
 
-from __future__ import annotations
-
 import pytest
 
 from .conftest import ONE_NODE, POSTGRES, PlanChange, on

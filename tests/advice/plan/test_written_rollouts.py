@@ -1,7 +1,5 @@
 """The findings of `plan`, for states and rollouts that the tests write instead of simulating them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Runs `swarmsim survive` and `swarmsim run` on a stack that a test describes."""
 
-from __future__ import annotations
-
 import json
 import pickle
 from collections.abc import Callable, Iterable, Iterator

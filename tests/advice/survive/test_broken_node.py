@@ -1,7 +1,5 @@
 """Tests the failure case `fail-tasks`, and baselines that are older than a failure case."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A finding claims what its basis covers, says what the runs showed, and does not depend on unrelated services."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`--baseline` fails when a service would look for its data in another place, and only then."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

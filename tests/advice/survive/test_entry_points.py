@@ -1,7 +1,5 @@
 """Assumed dependencies, the availability of entry points, and the dangers that a stack file hides."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

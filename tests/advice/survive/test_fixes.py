@@ -1,7 +1,5 @@
 """Every fix is measured, is safe for the data, and does in Docker what it does in the simulator."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

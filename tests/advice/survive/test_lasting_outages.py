@@ -1,7 +1,5 @@
 """What stays down is named without `--all`, and blamed on the right line."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """With a baseline, `survive` fails only for what is new or worse."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """A bad release is that of one service, and a service that is down because of another one names it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

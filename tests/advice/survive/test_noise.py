@@ -1,7 +1,5 @@
 """Warnings and advice are given only if they fit the kind of service."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A restart policy is an error only for a server, and the writers of a volume are pinned together."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

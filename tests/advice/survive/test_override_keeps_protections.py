@@ -1,7 +1,5 @@
 """A stack with the override of `--fix` loses no protection against the stack without it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

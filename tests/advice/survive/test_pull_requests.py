@@ -1,7 +1,5 @@
 """`--baseline`, `--sarif`, and the report of a large stack."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Every finding, failure case, role and metric is described in the reference, and the measures' example is real."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

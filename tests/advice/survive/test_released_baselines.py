@@ -3,8 +3,6 @@
 `baselines.jsonl` has a line for each release since 0.2.0 that wrote a different baseline for `db.yml`.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

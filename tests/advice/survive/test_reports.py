@@ -1,7 +1,5 @@
 """The summary agrees with `run`, shows what matters first, and escapes the user's text."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import sys

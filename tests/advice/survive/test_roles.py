@@ -1,7 +1,5 @@
 """Each service gets a role from the evidence in the file, and only changes that are safe for it are written."""
 
-from __future__ import annotations
-
 import tempfile
 from contextlib import chdir
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`survive --fix` writes a change only if deploying it over the running stack is safe."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

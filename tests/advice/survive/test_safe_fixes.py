@@ -1,7 +1,5 @@
 """A fix is manual if it needs nodes that may not exist, rests on an overlap of seconds, or rolls back a database."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

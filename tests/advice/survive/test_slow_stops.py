@@ -1,7 +1,5 @@
 """Swarm waits only one minute for an old task, so one that stops more slowly runs beside its replacement."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Sentinels, and a primary with its standbys, are judged as a whole."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

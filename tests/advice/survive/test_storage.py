@@ -1,7 +1,5 @@
 """Tests which mounts count as a service's data, and that no fix separates a service from its data."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

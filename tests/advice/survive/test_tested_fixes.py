@@ -1,7 +1,5 @@
 """A fix is a tested diff: applied alone it has its printed effect, and its deploy does no harm on either shape."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """`swarmsim survive`: which failures are tried, how they are judged, and how each result can be repeated."""
 
-from __future__ import annotations
-
 import json
 import multiprocessing
 import re

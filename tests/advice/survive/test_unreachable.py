@@ -1,7 +1,5 @@
 """`survive` shows the time in which clients had no route to a running service, but never judges it."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

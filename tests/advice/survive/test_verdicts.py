@@ -1,7 +1,5 @@
 """Stacks that do not survive must not pass, and every verdict comes with its true reason."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A finding is a sentence with its line and its fix, the common ones wait for `--all`, and jobs are not judged."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Folds and words the symptoms of `survive` that the tests write instead of simulating them."""
 
-from __future__ import annotations
-
 from functools import cache
 from typing import Any
 

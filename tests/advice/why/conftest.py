@@ -1,7 +1,5 @@
 """Runs a command on a dump, and reads its JSON report."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Brings a served swarm into a state, and saves its objects as `docker ... inspect` would."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """`swarmsim why` names the cause of each kind of sickness, and a next step that does no harm."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

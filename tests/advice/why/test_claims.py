@@ -1,7 +1,5 @@
 """`why` claims no more about data, rollbacks and other services than the dump or a simulation shows."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.advice.why.diagnosis import Certainty

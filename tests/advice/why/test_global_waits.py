@@ -1,7 +1,5 @@
 """The client waits for each node that keeps an up-to-date task of a global service, even a stopped one."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from typing import Any

@@ -1,7 +1,5 @@
 """`swarmsim why` reads whatever a dump holds without a crash or a made-up cause, and prints no secret."""
 
-from __future__ import annotations
-
 import copy
 import json
 import random

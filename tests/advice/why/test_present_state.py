@@ -1,7 +1,5 @@
 """The present state has jobs, the limitations that a dump reveals, and what the dump does not show."""
 
-from __future__ import annotations
-
 import json
 import random
 import re

@@ -1,7 +1,5 @@
 """Dumps of Docker 29.7.2, and variants of them. Every image was busybox under another name; the password is made up."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

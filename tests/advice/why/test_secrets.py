@@ -1,7 +1,5 @@
 """No output has any part of a command, a variable or a label, whatever Docker's error has done to it."""
 
-from __future__ import annotations
-
 import copy
 import json
 import shlex

@@ -1,7 +1,5 @@
 """An imported swarm begins in the state of the real one, and `run`, `why` and `survive` say so."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 from typing import Any

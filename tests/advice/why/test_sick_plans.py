@@ -1,7 +1,5 @@
 """`plan` starts from the state in which the swarm is, and passes no limit for a service that is or goes down."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A remedy states what else it starts, and is not blamed for what happens without it."""
 
-from __future__ import annotations
-
 import pytest
 
 from .conftest import Answer, Ask

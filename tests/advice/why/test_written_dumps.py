@@ -1,7 +1,5 @@
 """The problems and steps of `why`, for small dumps that the tests write instead of simulating them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from dataclasses import replace

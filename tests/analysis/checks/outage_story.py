@@ -1,7 +1,5 @@
 """Builds traces by hand in which replicas are lost and come back. Times are in seconds."""
 
-from __future__ import annotations
-
 from typing import Any, Self
 
 from swarmsim.analysis.checks.expectations.outage_texts import explain_in_full

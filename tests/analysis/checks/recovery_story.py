@@ -1,7 +1,5 @@
 """Builds traces in which entries take replicas or the leader, with the recorded causes. Times are in seconds."""
 
-from __future__ import annotations
-
 from typing import Any, Self
 
 from swarmsim.analysis.checks.expectations.answer import Answer

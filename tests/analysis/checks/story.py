@@ -1,7 +1,5 @@
 """Builds traces by hand for the tests of the checks. Times are in seconds, and omitted fields get defaults."""
 
-from __future__ import annotations
-
 from typing import Any, ClassVar, Self
 
 from swarmsim.api.states import Availability, Component, IssuanceState, NodeRole, NodeState, TaskState, UpdateState

@@ -1,7 +1,5 @@
 """How the names, times and repetitions of an expectation are resolved against a run."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.checks.expectations.evaluation import evaluate

@@ -1,7 +1,5 @@
 """The parts of the convergence bound, and the quiet time (docs/checks.md, docs/scenarios.md#time)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The bound of convergence allows for an election wherever the scenario can cause one, and nowhere else."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

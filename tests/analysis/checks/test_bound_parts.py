@@ -1,7 +1,5 @@
 """When each part of the bound of convergence applies, and how long it is (docs/reference/checks.md)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -4,8 +4,6 @@ Each test breaks one class, runs a scenario, and asserts which check detects it.
 that grants every vote, a disk that drops writes, an agent that reports an impossible state.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """A broken release fails *convergence* while its update stays paused, and does not prolong the run."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

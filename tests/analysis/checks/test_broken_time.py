@@ -1,7 +1,5 @@
 """An explanation is about the time in which the condition was broken, or it is left out."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`swarmsim list` and the reference have every verdict, every monitor's violations and every part of the bound."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from importlib import import_module

@@ -1,7 +1,5 @@
 """How a report names a timeline entry, a long error, and a replica with two containers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The convergence check: each failing clause of docs/checks.md, the exemptions, and the UNKNOWN cases."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

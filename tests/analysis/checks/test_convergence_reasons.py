@@ -1,7 +1,5 @@
 """The reasons that convergence gives: why a task does not run, what an update waits for, and what is only tolerated."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """What convergence requires of a slot: empty slots, global services, jobs and exiting containers (docs/checks.md)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

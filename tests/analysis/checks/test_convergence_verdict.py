@@ -1,7 +1,5 @@
 """The verdict on convergence at its limits, with waivers, and with a component's commands (docs/checks.md)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

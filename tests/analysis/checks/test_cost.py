@@ -1,7 +1,5 @@
 """The checks are incremental: an event's cost, in executed lines, does not depend on the length of the trace."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`event` in `expect` counts the events of the trace that have certain values."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The verdicts on numbers of events and of lost requests, and their explanations."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.checks.expectations.counters import why_requests_prove_nothing

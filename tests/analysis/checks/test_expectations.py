@@ -1,7 +1,5 @@
 """Expectations: each subject and property, each kind of time period, and the UNKNOWN cases."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

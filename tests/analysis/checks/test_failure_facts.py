@@ -1,7 +1,5 @@
 """Which decision, period and numbers the explanation of a failed expectation names, on handwritten traces."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The outage of a global service ends when its replica is back, or when a command takes the node away."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A later entry must not hide what an earlier one was about to do (law 4 in docs/checks.md)."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

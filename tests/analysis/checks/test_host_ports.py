@@ -1,7 +1,5 @@
 """A service whose only ports are those of its hosts is reachable without the overlay network."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`swarmsim.analysis.checks.judge` turns a scenario and a trace into verdicts."""
 
-from __future__ import annotations
-
 import importlib
 import pkgutil
 from typing import Any

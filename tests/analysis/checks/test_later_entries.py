@@ -1,7 +1,5 @@
 """An expectation with `after` ignores what later entries cause, and nothing else (law 4 in docs/checks.md)."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

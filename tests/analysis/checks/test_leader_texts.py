@@ -1,7 +1,5 @@
 """How a report says whether the managers had a quorum in a time without a leader."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.checks.expectations.leader_texts import explain_quorum

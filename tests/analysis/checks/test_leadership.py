@@ -1,7 +1,5 @@
 """The leader in a trace is the running manager that leads in the highest term (docs/scenarios.md#selectors)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The limits of `within` and `reached_within`, and the cases in which a condition that holds proves nothing."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.api.states import NodeState

@@ -1,7 +1,5 @@
 """What a report says about a property that has a value at every instant, when it passes and when it fails."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.api.states import NodeState, UpdateState

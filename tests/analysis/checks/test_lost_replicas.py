@@ -1,7 +1,5 @@
 """An outage begins when a replica is lost, whatever the other replicas and containers do (docs/measures.md)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

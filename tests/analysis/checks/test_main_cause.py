@@ -1,7 +1,5 @@
 """A FAIL names the cause that `Result.outages` gives its outage, unless that began after the deadline."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

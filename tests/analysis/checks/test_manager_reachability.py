@@ -1,7 +1,5 @@
 """`reachability` is a manager's status in `docker node ls`, as an expectation and as a condition."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

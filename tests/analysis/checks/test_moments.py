@@ -1,7 +1,5 @@
 """`at` judges a condition at one moment."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

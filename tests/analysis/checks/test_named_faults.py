@@ -1,7 +1,5 @@
 """A verdict names the faults and nodes that matter to it, and no others."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A node's `role`, `gossip` and `caught_up`. tests/witness compares their exact times with the simulated machines."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

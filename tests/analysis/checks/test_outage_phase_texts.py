@@ -1,7 +1,5 @@
 """How a report explains what kept a lost replica from coming back."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.checks.expectations.outage_texts import explain_outage

@@ -1,7 +1,5 @@
 """How a report explains the beginning of an outage, its worst count and its end."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.checks.expectations.outage_summary import OutageSummary

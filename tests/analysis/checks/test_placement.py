@@ -1,7 +1,5 @@
 """`nodes` and `per` count a service's containers by place. tests/witness compares them with a witness."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

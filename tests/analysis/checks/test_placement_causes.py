@@ -1,7 +1,5 @@
 """Why a place had the wrong number of containers, and which decision of the scheduler is held responsible."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.trace.events import TaskPlaced

@@ -1,7 +1,5 @@
 """A scenario can ask about Raft and gossip. tests/witness compares the values with the simulated machines."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -3,8 +3,6 @@
 See Figure 3 and section 5.4.1 of the Raft paper, and tla/etcdraft.tla in etcd-io/raft.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 from typing import Any

@@ -1,7 +1,5 @@
 """`reachable_within`, `serving` and `needs` follow the same routes, and a PASS of `restored_within` hides nothing."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The verdicts of `restored_within` at their boundaries, and what a PASS or an UNKNOWN says."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A PASS of `restored_within` or `reachable_within` says what it leaves out (docs/measures.md)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

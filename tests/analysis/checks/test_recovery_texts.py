@@ -1,7 +1,5 @@
 """How a report explains a failure of `restored_within` or `reachable_within`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

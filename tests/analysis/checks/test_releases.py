@@ -1,7 +1,5 @@
 """The check `applications` remembers a release that crashes, whatever happens to its service afterwards."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`restored_within` in whole runs: every outage of a service, or period without a leader, must end in time."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

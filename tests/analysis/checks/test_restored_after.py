@@ -1,7 +1,5 @@
 """With `after`, `restored_within` and `reachable_within` have one deadline, which starts at that time."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

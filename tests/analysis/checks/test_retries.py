@@ -1,7 +1,5 @@
 """The bound of convergence allows for the retries that a restart policy grants, and for nothing more."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Roles and the leader are followed through stops, restarts, removals and a forced new cluster."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Convergence requires that desired roles, certificates and the Raft group agree on the managers."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

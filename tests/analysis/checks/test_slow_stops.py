@@ -1,7 +1,5 @@
 """A container may take its whole grace period to stop, but no longer (docs/checks.md#the-bound-of-convergence)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

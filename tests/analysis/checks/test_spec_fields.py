@@ -1,7 +1,5 @@
 """`image`, `labels` and `availability` are judged by the stored spec."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

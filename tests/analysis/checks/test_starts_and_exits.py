@@ -1,7 +1,5 @@
 """A replica that has not started yet, or has exited for good, does not count as a working one."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

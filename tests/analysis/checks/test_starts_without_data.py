@@ -1,7 +1,5 @@
 """`starts_without_data` counts what the timeline shows. How much the data matters decides only the warning."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The sentences that say why a service, a node or the leader was in some state at a given time."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.checks.expectations import state_texts

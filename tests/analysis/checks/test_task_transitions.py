@@ -1,7 +1,5 @@
 """The task transitions check fails on every change that is not in the table (SwarmKit design/tla/Tasks.tla)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

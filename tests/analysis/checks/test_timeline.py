@@ -1,7 +1,5 @@
 """The timeline check reports entries that did not fire, and steps that got an unexpected answer."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.checks import FAIL, PASS, UNKNOWN, EntryToCheck, TimelineCheck, Verdict, dispatch_events

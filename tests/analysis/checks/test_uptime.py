@@ -1,7 +1,5 @@
 """The expectation `uptime`, and how an uptime is printed."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.history.uptime import format_uptime

@@ -1,7 +1,5 @@
 """The verdicts and caveats of `uptime` (docs/uptime.md#set-a-target), in traces of 100 s."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`violates` can name one property of Raft's safety, and a report never folds the point of a demonstration."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

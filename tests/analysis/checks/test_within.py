@@ -1,7 +1,5 @@
 """`within` in whole runs: the state from before a command does not satisfy it, and only related entries end it."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Follows a handwritten trace with a `ConvergenceWatch`, and builds the services that the tests of slots start from."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.analysis.checks import ConvergenceWatch

@@ -1,7 +1,5 @@
 """Builds the trace of one service, with recorded causes, and judges an expectation in the scenario language on it."""
 
-from __future__ import annotations
-
 from typing import Any, Self
 
 import yaml

@@ -1,7 +1,5 @@
 """Builds a trace of one service from tuples of (seconds, running containers, desired containers)."""
 
-from __future__ import annotations
-
 from swarmsim.trace.events import ContainerExited, ContainerStarted
 from swarmsim.trace.recorder import Trace
 from tests.analysis.plots.story import Story

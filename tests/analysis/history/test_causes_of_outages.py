@@ -1,7 +1,5 @@
 """The phases of an outage are the reasons of its missing replicas, and the main phase is the longest."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

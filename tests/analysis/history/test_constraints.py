@@ -1,7 +1,5 @@
 """Reports name the constraint that leaves a task without a node, and say why no node meets it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

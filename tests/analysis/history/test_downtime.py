@@ -1,7 +1,5 @@
 """The time that a service is down or degraded, and periods in which two containers write to one volume."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The history of timeline entries: when each began and ended, and which nodes it affected."""
 
-from __future__ import annotations
-
 from swarmsim.analysis.history import History
 from tests.analysis.checks.story import Story, us
 

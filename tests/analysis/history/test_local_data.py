@@ -1,7 +1,5 @@
 """A task that moves leaves the data of its local volumes and host paths behind (docs/running.md#what-run-prints)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

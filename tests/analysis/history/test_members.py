@@ -1,7 +1,5 @@
 """A manager that left by force still counts toward the quorum, and the report says so."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

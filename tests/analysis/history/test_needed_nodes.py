@@ -1,7 +1,5 @@
 """The nodes on which a global service needs a task, after each sequence of changes."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Each period of an outage is charged to the obstacle whose end let the recovery go on."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

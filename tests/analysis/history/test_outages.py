@@ -1,7 +1,5 @@
 """The definition of an under-replicated service, which the report, the figure and `swarmsim test` share."""
 
-from __future__ import annotations
-
 from itertools import groupby
 
 import pytest

@@ -1,7 +1,5 @@
 """The count of a service's containers in each place, as nodes are labelled, removed and replaced."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.history import History

@@ -1,7 +1,5 @@
 """The reachability graph agrees with the simulated network, and explains which nodes are cut off."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from itertools import permutations

@@ -1,7 +1,5 @@
 """The measures agree with what a client on another node saw on Docker 29.7.2, where it asked four times a second."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Request outcomes are counted in bulk, with the same result as routing each request through the load balancers."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

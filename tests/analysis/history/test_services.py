@@ -1,7 +1,5 @@
 """The history of services: how many tasks are desired, running and serving over time."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.history import History

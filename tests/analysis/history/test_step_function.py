@@ -1,7 +1,5 @@
 """Step functions agree with a table that has a value for each microsecond."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st

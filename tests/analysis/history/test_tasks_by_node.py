@@ -1,7 +1,5 @@
 """The activity of each node's tasks, derived from both the store and the real containers."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.history import History

@@ -1,7 +1,5 @@
 """A service is unreachable while it is down, and while a client on another node has no route to its tasks."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

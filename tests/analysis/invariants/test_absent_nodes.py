@@ -1,7 +1,5 @@
 """A swarm has not recovered while a node that is on and reachable stays Down."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A full network is blamed on a node that is DOWN only if that node's tasks hold some of its addresses."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

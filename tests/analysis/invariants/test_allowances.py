@@ -1,7 +1,5 @@
 """What the checks allow for SwarmKit's races and retries does not excuse a real fault. See also `false_alarms`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

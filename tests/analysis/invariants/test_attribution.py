@@ -1,7 +1,5 @@
 """A user's component is held responsible for what it does, and for nothing else."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

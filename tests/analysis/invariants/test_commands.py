@@ -1,7 +1,5 @@
 """An orchestrator may not undo an operator's command, unless it owns the field."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The election monitors detect leaders without a majority, and votes cast despite a live leader."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A missing endpoint is a violation, unless gossip is still repairing the effects of a fault."""
 
-from __future__ import annotations
-
 import pytest
 
 import swarmsim

@@ -1,7 +1,5 @@
 """A component is blamed on the evidence of similar runs, and for the nodes that it leaves unavailable."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

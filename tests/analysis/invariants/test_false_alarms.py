@@ -1,7 +1,5 @@
 """Runs that look like violations but are legitimate, or that SwarmKit also leaves to operators: one file each."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A swarm must be consistent after a long pause, so a bug is detected even if the next command repairs its effect."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import pytest

@@ -1,7 +1,5 @@
 """Each bug of `injected.yaml` violates an invariant in a scenario that passes without it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any

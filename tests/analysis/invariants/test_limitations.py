@@ -1,7 +1,5 @@
 """Each SwarmKit limitation has a scenario that shows it, and explains nothing beyond its own slot or node."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

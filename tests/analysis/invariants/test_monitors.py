@@ -1,7 +1,5 @@
 """The monitors detect misbehavior during a run when a rule is off, and raise no false alarms with all rules on."""
 
-from __future__ import annotations
-
 import pytest
 
 import swarmsim

@@ -1,7 +1,5 @@
 """The standard checks that ran during a run are reused for its verdicts, but only if they saw every event."""
 
-from __future__ import annotations
-
 import swarmsim
 from swarmsim.trace.events import TaskChanged
 

@@ -1,7 +1,5 @@
 """Every run has one outcome, and a swarm is reported as recovered only if it really is."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A demoted manager rejoins the Raft group and then becomes a worker, which costs the swarm its quorum."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The role monitors detect bugs in role changes when they happen, even if the swarm recovers later."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import pytest

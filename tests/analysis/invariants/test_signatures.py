@@ -1,7 +1,5 @@
 """One bug is one failure: a signature names the broken rule, and the report says what the component wrote."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """An operator's command that stops a manager is no violation."""
 
-from __future__ import annotations
-
 import swarmsim
 from swarmsim.trace.events import StoreTurnedBack
 

@@ -1,7 +1,5 @@
 """Stopping too many replicas or leaving capacity unused is a violation, even if the run ends well."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """An update must pause or roll back exactly when the failures of its tasks require it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """A user-defined invariant adds a verdict in every command, and does not change the run."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """An update that waits between two slots is no violation, whatever its status says. One that is stuck still is."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

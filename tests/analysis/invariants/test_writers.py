@@ -1,7 +1,5 @@
 """Each write and decision is judged by who made it: a component exempts its own, and SwarmKit's stay fully checked."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Builds finished runs by hand, with the writer and the spec of each commit. Nothing is simulated."""
 
-from __future__ import annotations
-
 from functools import cache
 from types import SimpleNamespace
 from typing import Any

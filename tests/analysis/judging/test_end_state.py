@@ -1,7 +1,5 @@
 """The facts at the end of a run, the writes that changed them, and how two runs differ."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Which failures at a crash point are excused, on handwritten runs. An excuse that is too wide is a false PASS."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

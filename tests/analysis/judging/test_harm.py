@@ -1,7 +1,5 @@
 """Lasting harm fails a run, unless its file accepts that harm."""
 
-from __future__ import annotations
-
 import json
 from copy import deepcopy
 from pathlib import Path

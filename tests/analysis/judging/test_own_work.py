@@ -1,7 +1,5 @@
 """An expectation that always fails without a component blames nobody, and shows that component's last write."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The rhythm of a periodic controller, on handwritten runs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

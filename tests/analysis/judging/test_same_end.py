@@ -1,7 +1,5 @@
 """The check *same end* on handwritten runs: what it compares, what it leaves out, and which writes it names."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.checks import FAIL, PASS

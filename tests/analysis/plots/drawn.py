@@ -1,7 +1,5 @@
 """Reads the objects of a drawn figure: its texts, its panels, and the marks in the rows of its expectations."""
 
-from __future__ import annotations
-
 import matplotlib as mpl
 import matplotlib.style
 import numpy as np

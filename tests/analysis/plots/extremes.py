@@ -1,7 +1,5 @@
 """Extreme runs that a figure must handle: empty, tiny, huge, very short and very long ones."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from swarmsim.api.states import Availability, NodeState, TaskState

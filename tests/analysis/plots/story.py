@@ -1,7 +1,5 @@
 """Builds traces by hand for the tests of the figures. Omitted event fields get defaults."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.api.states import Availability, Component, IssuanceState, NodeRole, NodeState, TaskState

@@ -1,7 +1,5 @@
 """The figure paints only the judged time, says each thing once, and draws any label on one line."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from math import inf

@@ -1,7 +1,5 @@
 """The panel of faults and steps: labels, shading and label placement."""
 
-from __future__ import annotations
-
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from matplotlib.patches import Rectangle

@@ -1,7 +1,5 @@
 """Properties of every figure at every size: no text overlaps or is cut off, and the output is reproducible."""
 
-from __future__ import annotations
-
 import io
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The heading of a figure: the scenario's question, and the facts that identify the run."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any

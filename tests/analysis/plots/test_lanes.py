@@ -1,7 +1,5 @@
 """The manager lanes, which show the role as the height of a bar and the term as a number."""
 
-from __future__ import annotations
-
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.nodes import RaftRole
 from swarmsim.analysis.plots.lanes import SHAPES, RolePeriod, lanes, raft_members, role_periods

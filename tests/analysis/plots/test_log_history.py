@@ -1,7 +1,5 @@
 """Which entries each server's log holds over time, and which of them it has applied."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, NamedTuple
 

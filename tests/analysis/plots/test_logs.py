@@ -1,7 +1,5 @@
 """The logs are drawn as rows of boxes. The tests read the drawn objects, and compare them with the live servers."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from functools import cache
 from itertools import combinations

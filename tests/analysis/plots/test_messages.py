@@ -1,7 +1,5 @@
 """Tests the sequence diagrams of Raft and gossip, against the recording for the HTML report."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from functools import cache

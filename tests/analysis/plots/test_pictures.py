@@ -1,7 +1,5 @@
 """The pictures in the documentation show current runs: `make demo`, Figure 8 of the Raft paper, and a year."""
 
-from __future__ import annotations
-
 import io
 import re
 import xml.etree.ElementTree as ET

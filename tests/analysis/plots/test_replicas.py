@@ -1,7 +1,5 @@
 """The panel of running and desired replicas: outage labels, and which of many services are shown."""
 
-from __future__ import annotations
-
 from swarmsim.analysis.history import History, StepFunction
 from swarmsim.analysis.history.downtime import read_downtime
 from swarmsim.analysis.plots.replicas import TaskCounts, choose_services, count_spans, describe_others, replicas

@@ -1,7 +1,5 @@
 """The figure shows what the file asked: its expectations, the panels that change, and the harm."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from random import Random

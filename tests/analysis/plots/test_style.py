@@ -1,7 +1,5 @@
 """The figures' shared parts: text fitting, time axes, downsampling, and distinguishable colors."""
 
-from __future__ import annotations
-
 from itertools import combinations, pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """The panel of tasks by node: labels of node states, unplaced tasks, and merged rows for large clusters."""
 
-from __future__ import annotations
-
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.tasks_by_node import NO_NODE, TaskActivity
 from swarmsim.analysis.plots.tasks_by_node import KEYS, NodeRow, build_rows, choose_rows, merge_rows, tasks_by_node

@@ -1,7 +1,5 @@
 """The topology figure draws the links that work, and appears in the figure of a run that has a partition."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from matplotlib.patches import FancyArrowPatch

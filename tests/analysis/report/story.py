@@ -8,8 +8,6 @@
 Every method returns the seq of the event that it recorded, which later events can take as their `cause`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from types import SimpleNamespace
 from typing import Any

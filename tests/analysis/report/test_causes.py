@@ -1,7 +1,5 @@
 """`swarmsim why` prints the chain of causes for a subject, with times."""
 
-from __future__ import annotations
-
 import re
 from itertools import takewhile
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The report answers each expectation with its measure and limit, and says once where the time went."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

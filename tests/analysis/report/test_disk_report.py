@@ -1,7 +1,5 @@
 """The report describes damaged disks: repairs at startup, refused starts and panics."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

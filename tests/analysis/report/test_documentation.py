@@ -4,8 +4,6 @@ A `console` block shows the real output of its command, and `pytest --rewrite` r
 omitted lines.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,7 +1,5 @@
 """A report ends on a block that says what was expected, what happened instead, and why."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree

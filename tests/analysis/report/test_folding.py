@@ -1,7 +1,5 @@
 """Without `--all`, a report fits on about one screen, and its timeline stays in the order of time."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from statistics import median

@@ -1,7 +1,5 @@
 """The rows that show gossip at work, and the figure's panels that depend on what a file asks about."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A report says when `docker service ls` hides an outage, and names what shows the outage instead."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

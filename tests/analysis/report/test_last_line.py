@@ -1,7 +1,5 @@
 """The last line of a report has the answer and the impact, and each verdict appears once above it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

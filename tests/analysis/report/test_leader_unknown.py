@@ -1,7 +1,5 @@
 """The report explains why a manager cannot answer a leader that its log does not list."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import swarmsim

@@ -1,7 +1,5 @@
 """The report describes a node that has left the swarm as it was at each time."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """An explanation names only entries that the trace links to the first violation, and says what its figures cover."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

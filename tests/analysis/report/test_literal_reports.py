@@ -1,7 +1,5 @@
 """Each sentence and row of a report is true as it stands, in scenarios with a repair, a client or two faults."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The report says when a new container lacks the data of the one before it (docs/running.md#data-that-stays-behind)."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

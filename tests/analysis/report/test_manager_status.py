@@ -1,7 +1,5 @@
 """MANAGER STATUS in `docker node ls`: exactly the members of the Raft group have one (controlapi/node.go)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A row of the timeline does not merge the effects of different faults, commands or elections."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`swarmsim why SERVICE` explains the missing replicas of a service that has fewer available than desired."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

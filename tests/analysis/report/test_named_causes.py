@@ -1,7 +1,5 @@
 """The report of a run names the causes of its problems, and `run --json` lists the same ones."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

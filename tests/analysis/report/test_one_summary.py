@@ -1,7 +1,5 @@
 """Every time and count that the figure and the page give for an outage or a failure equals that in the JSON."""
 
-from __future__ import annotations
-
 import re
 from html import unescape
 from typing import Any

@@ -1,7 +1,5 @@
 """A report gives a cause or advice only if the trace supports it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The output of `swarmsim run` (docs/running.md#what-run-prints): whole reports, then individual rules."""
 
-from __future__ import annotations
-
 import io
 import re
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Raft's rare events have a row, and a failed election or a surprising DOWN has its reason."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

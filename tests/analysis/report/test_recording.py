@@ -1,7 +1,5 @@
 """The recording that `--record` writes, in the same format as recordings of a real cluster."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

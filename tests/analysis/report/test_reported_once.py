@@ -1,7 +1,5 @@
 """The timeline tells each event once, at its own time, and only as far as the trace decides it."""
 
-from __future__ import annotations
-
 import re
 from itertools import pairwise
 from typing import Any

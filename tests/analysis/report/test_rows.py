@@ -1,7 +1,5 @@
 """A row of the timeline has one time, one actor and one event, and the history's counts."""
 
-from __future__ import annotations
-
 import re
 import sys
 from bisect import bisect_left

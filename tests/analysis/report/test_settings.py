@@ -1,7 +1,5 @@
 """A report names the settings that decide an outage or a failure. `tests/laws/test_parts.py` tries them."""
 
-from __future__ import annotations
-
 import re
 from functools import partial
 from typing import Any

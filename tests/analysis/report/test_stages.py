@@ -1,7 +1,5 @@
 """Reports name the stage behind each step, and the derived links of a chain agree with what the simulation did."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

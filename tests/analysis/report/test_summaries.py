@@ -1,7 +1,5 @@
 """The summary of services does not call a service unaffected, or name a cause, that the timeline contradicts."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

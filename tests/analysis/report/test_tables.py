@@ -1,7 +1,5 @@
 """Docker's tables derived from the trace (`node ls`, `service ls`, `service ps`), and the causes of outages."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.analysis.history import History

@@ -1,7 +1,5 @@
 """A row of the timeline is true of every event that it merges, and names what a fault or a stop really did."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A row stands before its effects, and describes the state at its own time."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

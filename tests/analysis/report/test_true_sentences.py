@@ -1,7 +1,5 @@
 """A sentence about a run takes its facts from the data that decided the matter."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

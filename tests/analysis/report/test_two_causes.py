@@ -1,7 +1,5 @@
 """An outage has two causes, which the verdict, `why` and the JSON name: what took a replica, and what kept it away."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

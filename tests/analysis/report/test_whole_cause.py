@@ -1,7 +1,5 @@
 """The last block of a report has the whole cause, and the summary of a PASS says what it leaves out."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The explanation of why a task was placed on its node (`Cluster.why`)."""
 
-from __future__ import annotations
-
 import swarmsim
 from swarmsim.analysis.report.why import explain_placement
 from swarmsim.trace.events import TaskNotPlaced, TaskPlaced

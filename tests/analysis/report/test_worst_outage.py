@@ -1,7 +1,5 @@
 """The footer names the worst outage, so that a PASS does not hide a service that was down for hours."""
 
-from __future__ import annotations
-
 import re
 
 import swarmsim

@@ -1,7 +1,5 @@
 """Finds Chromium, has its flags, and runs code with the page's modules."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Takes the pictures of the viewer for the documentation: `make docs/images/page.png`."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from tempfile import TemporaryDirectory

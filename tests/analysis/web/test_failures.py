@@ -1,7 +1,5 @@
 """The first screen of a report says what failed and why, and its chart marks the missed deadlines."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Plays with a student's own Raft servers in Chromium."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

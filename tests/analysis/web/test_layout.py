@@ -1,7 +1,5 @@
 """Every page can be read on a laptop and on a phone, and has no serious violation of axe-core's accessibility rules."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Plays every lesson in Chromium, and solves each challenge by clicking, as a student would."""
 
-from __future__ import annotations
-
 import base64
 import re
 from collections.abc import Callable, Iterator

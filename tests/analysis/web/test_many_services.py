@@ -1,7 +1,5 @@
 """The page shows a whole stack at once, says what is wrong with a service, and lists actions as sentences."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

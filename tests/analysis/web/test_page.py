@@ -1,7 +1,5 @@
 """The HTML report as a file: reproducible, small, safe to open, and useful without JavaScript."""
 
-from __future__ import annotations
-
 import json
 import re
 from html import unescape

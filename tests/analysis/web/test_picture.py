@@ -1,7 +1,5 @@
 """Uses the viewer's picture with mouse and keyboard, in reports and on the live page."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager

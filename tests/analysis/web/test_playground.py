@@ -1,7 +1,5 @@
 """Brings a user's own stack into the playground in Chromium, as `play` and as `learn` serve it."""
 
-from __future__ import annotations
-
 import re
 from base64 import urlsafe_b64decode
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Proposes values in the playground of `play --raft`, in Chromium."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """The viewer's recording of messages and timers is accurate, and does not change the run."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

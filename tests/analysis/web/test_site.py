@@ -1,7 +1,5 @@
 """`swarmsim site`: the build, and the built site in Chromium."""
 
-from __future__ import annotations
-
 import fcntl
 import gc
 import re

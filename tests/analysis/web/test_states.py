@@ -1,7 +1,5 @@
 """The page's JavaScript model agrees with Python's at twenty sampled times in each of many runs."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

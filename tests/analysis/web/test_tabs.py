@@ -1,7 +1,5 @@
 """Uses the real commands in several tabs of Chromium. Nothing that a user did may be lost."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

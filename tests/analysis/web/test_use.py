@@ -1,7 +1,5 @@
 """Uses the HTML report in a browser: links, keys, search and chains of causes."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Objects of a running swarm have Docker's formats."""
 
-from __future__ import annotations
-
 import base64
 import re
 

@@ -1,7 +1,5 @@
 """Specs are parsed as the engine parses them, and every field that was sent is returned."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from typing import Any

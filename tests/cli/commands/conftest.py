@@ -1,7 +1,5 @@
 """A folder with a scenario, a stack file and their other inputs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The objects of a small swarm, in the form in which Docker prints them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 Json = dict[str, Any]

@@ -1,7 +1,5 @@
 """The address of a page is a key, so only its owner learns it."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

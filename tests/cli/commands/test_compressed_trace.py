@@ -1,7 +1,5 @@
 """`run --trace` compresses a file whose name ends in `.gz`."""
 
-from __future__ import annotations
-
 import gzip
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """An option means the same in every command, and is accepted wherever it has a meaning."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

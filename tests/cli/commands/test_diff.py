@@ -1,7 +1,5 @@
 """`swarmsim diff`: the first difference that an operator would notice, its cause, and the outcomes."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from pathlib import Path

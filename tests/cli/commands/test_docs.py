@@ -1,7 +1,5 @@
 """`swarmsim docs` and the index of the manual, which is docs/index.md."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """A command that fails removes its own unedited reports of an earlier run, and changes no other file."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

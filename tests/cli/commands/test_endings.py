@@ -1,7 +1,5 @@
 """Each command ends on its answer, and colors it on a terminal."""
 
-from __future__ import annotations
-
 import io
 import re
 from pathlib import Path

@@ -3,8 +3,6 @@
 A new command needs a line in `LINES` or `WITHOUT_FILES`. Its options are then found and tested automatically.
 """
 
-from __future__ import annotations
-
 import gzip
 import json
 import re

@@ -1,7 +1,5 @@
 """The examples work outside a clone: by their names, and as copies that `swarmsim examples` makes."""
 
-from __future__ import annotations
-
 import runpy
 import sys
 from pathlib import Path

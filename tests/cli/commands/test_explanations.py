@@ -1,7 +1,5 @@
 """`why` explains a failed check by the name that the report gives it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

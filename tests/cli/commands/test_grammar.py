@@ -4,8 +4,6 @@ A new command needs a line in `VERDICTS`, `COMPARISONS` or `WITHOUT_RESULT`. If 
 needs one in `STACK_READERS` or `DUMP_READERS`. Its options are found automatically.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import re

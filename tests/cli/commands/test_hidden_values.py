@@ -1,7 +1,5 @@
 """Errors have no value that may be secret, and runs repeat without it. `test_secret_markers.py` tests all outputs."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import sys

@@ -1,7 +1,5 @@
 """`swarmsim import` turns a real swarm into a scenario that starts in the same state."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

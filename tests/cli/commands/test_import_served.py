@@ -1,7 +1,5 @@
 """The real docker CLI against a served swarm: it deploys the specs that we read, and `import` recovers them."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

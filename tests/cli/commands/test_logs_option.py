@@ -1,7 +1,5 @@
 """`run --logs` draws the Raft logs in place of the figure, and changes nothing else."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

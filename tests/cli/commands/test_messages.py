@@ -1,7 +1,5 @@
 """Input files are accepted in common forms, or the error names the cause and says what to do."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess

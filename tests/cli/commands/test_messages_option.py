@@ -1,7 +1,5 @@
 """`run --messages` draws a sequence diagram in place of the figure, and changes nothing else."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

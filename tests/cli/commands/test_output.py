@@ -1,7 +1,5 @@
 """No command destroys a user's file."""
 
-from __future__ import annotations
-
 import errno
 import gzip
 import json

@@ -1,7 +1,5 @@
 """A slow command says that it is still working, also if its output is not a terminal."""
 
-from __future__ import annotations
-
 import multiprocessing
 from pathlib import Path
 from typing import Any

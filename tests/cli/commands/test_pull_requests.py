@@ -1,7 +1,5 @@
 """The GitHub workflows and the pre-commit hook of docs/ci.md work as they are printed."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """`--mtbf` and `--mttr` crash each node at a rate, on the shape that `survive` reports on."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

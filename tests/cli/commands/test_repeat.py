@@ -1,7 +1,5 @@
 """The printed command reproduces a run's digest, for every front end and every kind of override."""
 
-from __future__ import annotations
-
 import json
 import pickle
 import re

@@ -1,7 +1,5 @@
 """No value of a repeated option is dropped silently."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

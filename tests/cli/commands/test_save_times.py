@@ -1,7 +1,5 @@
 """`times` and `import` save measured times, and `run` and `survive` use them."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from pathlib import Path

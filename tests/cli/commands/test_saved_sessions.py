@@ -3,8 +3,6 @@
 The files in `earlier-sessions` were saved by the release that they are named after. Add some with each release.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

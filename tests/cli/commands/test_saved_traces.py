@@ -1,7 +1,5 @@
 """A saved trace shows the verdicts of its run, or says that it does not have them."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import re

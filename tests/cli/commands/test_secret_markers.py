@@ -4,8 +4,6 @@ Each place where a secret can be gets its own marker. Everything runs twice, wit
 another order, and must print and save the same bytes. That also finds encodings, hashes and sizes.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """`--set PATH=VALUE` has the effect of editing the file."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from pathlib import Path

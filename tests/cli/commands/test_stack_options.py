@@ -1,7 +1,5 @@
 """Every command that takes a stack file takes the same options, and Python takes the same files."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """`run` gives a stack file stand-ins that decide nothing. Every refusal is one error with a command that works."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

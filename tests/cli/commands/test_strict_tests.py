@@ -1,7 +1,5 @@
 """`strict: true`, the last line of `test`, and baselines whose faults no longer hit."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The summary of `swarmsim test` agrees with its exit code."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`swarmsim sweep`: every value equals that of a single run, for any number of jobs, and no run is dropped."""
 
-from __future__ import annotations
-
 import csv
 import json
 import re

@@ -1,7 +1,5 @@
 """`swarmsim sweep` with faults at a rate, its metric `uptime`, and Ctrl-C in long work."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

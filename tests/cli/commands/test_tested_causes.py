@@ -1,7 +1,5 @@
 """Which commands test the cause of a failure, and how they show it."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

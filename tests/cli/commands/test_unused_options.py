@@ -1,7 +1,5 @@
 """An option without an effect gets a warning, and changes no exit code."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Every kind of warning reaches every output (docs/checks.md#warnings)."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -8,8 +8,6 @@ The rollback matches least closely: it visits replicas in a random order, and al
 with those that were not running.
 """
 
-from __future__ import annotations
-
 import importlib.util
 import json
 from pathlib import Path

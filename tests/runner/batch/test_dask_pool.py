@@ -1,7 +1,5 @@
 """`--dask` gives the same results as a local run, even if a worker dies. The tests start a local cluster."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Every command reports a run whose process always dies as BUG, with a command to repeat it and exit code 3."""
 
-from __future__ import annotations
-
 import csv
 import json
 import shlex

@@ -3,8 +3,6 @@
 Each file in `testdata/releases` joins the logs that all releases with its options wrote, without their long records.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

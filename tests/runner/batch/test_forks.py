@@ -1,7 +1,5 @@
 """No process forks while it has a second thread."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """`explore --log`: a saved result is used only for the same scenario, files, components and version of swarmsim."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

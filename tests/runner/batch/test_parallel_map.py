@@ -1,7 +1,5 @@
 """`ParallelMap` returns results in order, and loses none when a process dies."""
 
-from __future__ import annotations
-
 import os
 from functools import partial
 from pathlib import Path

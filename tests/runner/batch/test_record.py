@@ -1,7 +1,5 @@
 """`RunRecord`: the one description of a run's result, and its JSON form."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Generates small stack files whose YAML is unusual: scalars, anchors, tags, escapes, tabs and comments."""
 
-from __future__ import annotations
-
 import random
 
 _WORDS = ("a", "b1", "http://h/p", "é", "--x", "1", " ", " ")

@@ -1,7 +1,5 @@
 """Hypothesis strategies that make small random changes to a valid stack file."""
 
-from __future__ import annotations
-
 import copy
 from typing import Any
 

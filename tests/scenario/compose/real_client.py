@@ -6,8 +6,6 @@ The client is Docker's own (28.2.2 when this was recorded). The fake manager is 
 the client's queries and stores the bodies of its create requests. No Docker engine is needed.
 """
 
-from __future__ import annotations
-
 import http.server
 import json
 import os

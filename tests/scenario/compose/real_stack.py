@@ -6,8 +6,6 @@ Unlike the fake manager in `real_client.py`, this one has state: it lists a stac
 changed config with the daemon's error message, and deletes removed objects.
 """
 
-from __future__ import annotations
-
 import http.server
 import json
 import os

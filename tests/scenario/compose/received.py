@@ -3,8 +3,6 @@
 It is written independently of `swarmsim.scenario.compose`, so that tests can check that both produce equal specs.
 """
 
-from __future__ import annotations
-
 import base64
 import posixpath
 from collections.abc import Mapping

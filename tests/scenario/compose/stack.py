@@ -1,7 +1,5 @@
 """Test helpers that turn a YAML fragment into a stack with one service `a`, and return its spec or problems."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Mapping
 from pathlib import Path

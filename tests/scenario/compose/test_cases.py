@@ -1,7 +1,5 @@
 """Stack file fragments: which ones `docker stack deploy` refuses, its warnings, and the specs that it sends."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """How cluster (CSI) volumes in a stack file are sent (docker/cli cli/compose/convert/volume.go)."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Files that a stack refers to (env files, secrets, configs), and stand-ins for missing ones."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

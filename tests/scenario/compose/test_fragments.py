@@ -5,8 +5,6 @@ variables and YAML syntax. `recorded/fragments.json` holds the responses of Dock
 installed, test_real_client.py also checks that the specs are equal.
 """
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Any input yields specs or well-formed problems, and never another exception."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Services that a scenario defines inline or merges over a stack, and their updates (SCENARIOS.md 5, 6)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from pathlib import Path, PurePosixPath
 from typing import Any

@@ -1,7 +1,5 @@
 """Every form of variable interpolation, as observed with the real client 28.2.2."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 from unittest.mock import Mock

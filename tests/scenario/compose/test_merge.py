@@ -1,7 +1,5 @@
 """Merging of several stack files, key by key, as observed with the real client 28.2.2."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

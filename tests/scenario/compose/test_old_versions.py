@@ -1,7 +1,5 @@
 """An option such as `--role` can set `x-sim` in a file whose version has no extension keys."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

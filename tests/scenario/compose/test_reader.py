@@ -1,7 +1,5 @@
 """The YAML reader parses as Docker does, and records line numbers."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

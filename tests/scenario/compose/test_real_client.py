@@ -3,8 +3,6 @@
 Without the client, test_stacks.py still compares with its responses in `recorded/`.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import re

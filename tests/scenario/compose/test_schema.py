@@ -1,7 +1,5 @@
 """Schema validation of keys, types and versions, which runs before any value is interpreted."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

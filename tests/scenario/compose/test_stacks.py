@@ -3,8 +3,6 @@
 `recorded/` holds the requests that Docker's own client 28.2.2 sent for these files (`real_client.py`).
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

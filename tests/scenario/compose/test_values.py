@@ -1,7 +1,5 @@
 """Values with their own syntax: durations, sizes, CPUs, command lines, ports, volumes and images."""
 
-from __future__ import annotations
-
 import shlex
 from typing import Any
 

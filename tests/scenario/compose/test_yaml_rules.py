@@ -1,7 +1,5 @@
 """A stack file has the YAML of Docker's client, and a scenario file has YAML 1.2."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from pathlib import Path

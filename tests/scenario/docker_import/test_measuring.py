@@ -1,7 +1,5 @@
 """Times are measured from the tasks of a real swarm, and only from timestamps that hold."""
 
-from __future__ import annotations
-
 import copy
 import cProfile
 import json

@@ -1,7 +1,5 @@
 """`--nodes` reads the cluster from the output of `docker node inspect`, or from the keys of a `cluster:` section."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """A firewall that blocks one of Docker's ports, with the symptoms that people report (docs/reference/faults.md)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`change_address`. Unless a test says otherwise, it expects what Docker 29.7.2 did in the lab."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

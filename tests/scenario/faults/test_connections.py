@@ -1,7 +1,5 @@
 """A connection needs packets in both directions, and a firewall looks at the direction in which it was opened."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

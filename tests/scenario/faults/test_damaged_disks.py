@@ -1,7 +1,5 @@
 """How a node starts after `corrupt`, `wipe`, or a crash that tears a record (docs/reference/faults.md)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The fault `disk`: slow, stalled, full (docs/reference/faults.md)."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

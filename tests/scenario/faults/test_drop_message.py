@@ -1,7 +1,5 @@
 """`drop_message` destroys one packet that is in flight."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.api.messages import RaftEnvelope

@@ -1,7 +1,5 @@
 """`eavesdrop` and the check *nothing in clear*, which reports the traffic that crossed a link while it was tapped."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

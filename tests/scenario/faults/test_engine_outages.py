@@ -3,8 +3,6 @@
 moby daemon/daemon.go `restore`, SwarmKit agent/agent.go `Leave` and agent/worker.go `Init`.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The effect of each fault while it is active and after it ends (docs/reference/faults.md)."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`freeze` and `slow`: a process pauses or slows down while everything else continues (docs/reference/faults.md)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

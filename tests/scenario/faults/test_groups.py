@@ -1,7 +1,5 @@
 """A partition with two or more lists cuts the links between these groups."""
 
-from __future__ import annotations
-
 from itertools import combinations
 from pathlib import Path
 from typing import Any

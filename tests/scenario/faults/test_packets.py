@@ -1,7 +1,5 @@
 """`duplicate` and `reorder`: faults that affect a fraction of the packets (docs/reference/faults.md)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A connection between managers stays down until TCP retransmits or gRPC dials again, also after the fault."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`recover` and `heal` end faults that have no `for`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Every fault can hit a target that it has hit before."""
 
-from __future__ import annotations
-
 from typing import Any, Literal, get_args, get_origin
 
 import pytest

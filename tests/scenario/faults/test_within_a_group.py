@@ -1,7 +1,5 @@
 """A link fault whose `peers` are its own nodes affects the links within that group, and no others."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

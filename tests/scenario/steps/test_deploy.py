@@ -3,8 +3,6 @@
 The tests run a full cluster, and compare the output line by line with the real client 28.2.2 (compose/real_stack.py).
 """
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`leave`: `docker swarm leave` and its effects on a full cluster."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

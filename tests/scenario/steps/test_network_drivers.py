@@ -1,7 +1,5 @@
 """The engine looks for the driver of a swarm's network before SwarmKit sees the request."""
 
-from __future__ import annotations
-
 import pytest
 
 import swarmsim

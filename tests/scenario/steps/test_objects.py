@@ -1,7 +1,5 @@
 """Steps for cluster volumes and networks, and secrets that come from a driver."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

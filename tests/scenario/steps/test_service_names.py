@@ -1,7 +1,5 @@
 """The engine names a service that an `api` step sends without a name."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The control API requests that each step sends, which match docker's (docs/reference/steps.md)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import Any

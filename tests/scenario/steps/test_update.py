@@ -1,7 +1,5 @@
 """`update`: as `docker service update`, with any key that a Compose service may have (docs/reference/steps.md)."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

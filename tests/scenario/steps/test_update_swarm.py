@@ -1,7 +1,5 @@
 """`update_swarm`: as `docker swarm update` (docs/reference/steps.md)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

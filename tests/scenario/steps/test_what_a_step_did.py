@@ -1,7 +1,5 @@
 """A step does what it names, and its row or a warning says so where it could be misread."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The `x-sim` settings of a release, and how a later `update` takes them back."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Builds the layouts of small stacks, without running them."""
 
-from __future__ import annotations
-
 import json
 import tempfile
 from pathlib import Path

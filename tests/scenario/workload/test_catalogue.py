@@ -1,7 +1,5 @@
 """Every row of the catalogue is complete, and has the effect that it states."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A program's data folders follow its working directory, its settings and the newest version of its tag."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Each change of a service's mounts has a kind of risk, and a basis that says whether it is certain."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Guessing the dependencies, as `import` does, takes work in proportion to the number of services."""
 
-from __future__ import annotations
-
 from swarmsim import Scenario
 from swarmsim.scenario.workload.dependencies import dependencies
 from tests.project.test_call_counts import count_calls

@@ -1,7 +1,5 @@
 """The upgrade policy of a program decides whether a new version can open the old files."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

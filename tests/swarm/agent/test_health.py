@@ -1,7 +1,5 @@
 """Health checks: the engine's probes (moby daemon/health.go) and how the controller reacts (controller.go)."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

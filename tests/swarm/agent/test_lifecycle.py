@@ -1,7 +1,5 @@
 """How an agent starts, describes its node, and gives up (SwarmKit agent/agent.go, node/node.go)."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.api.messages import AgentFailed, CertificateReplaced, SessionEnded, SessionRequest

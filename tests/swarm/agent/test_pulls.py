@@ -1,7 +1,5 @@
 """Stopping tasks during an image pull (daemon/cluster/executor/container/controller.go `Shutdown`)."""
 
-from __future__ import annotations
-
 import swarmsim
 from swarmsim.api.states import TaskState
 from swarmsim.trace.events import ContainerStarted, ImagePulled, TaskChanged

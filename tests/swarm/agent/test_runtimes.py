@@ -1,7 +1,5 @@
 """Tasks without a container: unsupported runtimes (SwarmKit agent/exec/controller.go `Resolve`)."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.api.objects import Task

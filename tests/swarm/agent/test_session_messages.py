@@ -1,7 +1,5 @@
 """Keys, managers and assignments that arrive in a session (SwarmKit agent/agent.go `handleSessionMessage`)."""
 
-from __future__ import annotations
-
 from swarmsim.api.messages import AssignmentsMessage, SessionMessage
 from swarmsim.api.objects import EncryptionKey
 from swarmsim.machine import Address

@@ -1,7 +1,5 @@
 """Cluster volumes on a node (SwarmKit agent/csi/volumes.go), and tasks that wait for them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.api.csi import CsiError, NodePublish, NodeUnpublish, VolumeAssignment

@@ -1,7 +1,5 @@
 """A test rig: one agent on w1, with a fake dispatcher and a fake container engine."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

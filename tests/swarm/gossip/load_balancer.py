@@ -6,8 +6,6 @@ is still picked until gossip removes it. A simulation has no event per request: 
 the trace by the same rules, and its test sends each request through this table.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.specs import PortConfig
 from swarmsim.swarm.gossip.messages import EndpointRecord
 

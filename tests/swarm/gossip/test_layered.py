@@ -1,7 +1,5 @@
 """Tables that nodes share: they behave like the plain dicts and lists that each node would otherwise hold."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

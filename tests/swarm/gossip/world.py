@@ -1,7 +1,5 @@
 """A test world for gossip machines: an event heap instead of SimPy, crashing hosts and an unreliable network."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from heapq import heappop, heappush

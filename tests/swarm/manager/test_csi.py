@@ -1,7 +1,5 @@
 """The CSI manager and its queue (SwarmKit manager/csi, volumequeue)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

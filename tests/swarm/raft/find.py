@@ -7,8 +7,6 @@ It prints one line of that table per rule: the kind of cluster, the seed, the st
 the recovery after the walk), and the number of runs needed. The runs are deterministic and the same for all rules.
 """
 
-from __future__ import annotations
-
 from argparse import ArgumentParser
 from typing import NamedTuple
 

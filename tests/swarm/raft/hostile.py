@@ -9,8 +9,6 @@ its arguments (swarm testing: Groce et al., ISSTA 2012). Runs that do a little o
 without heartbeats, or in which only two servers communicate, reaches states that an average run never does.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from random import Random
 from typing import Any, ClassVar, NamedTuple

@@ -4,8 +4,6 @@
 the messages sent. `Network` connects several servers, and drops the messages selected by `cut` and `ignore`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Any
 

@@ -5,8 +5,6 @@ tick in step, and a message takes less than a tick. The time limits are far beyo
 votes in a row indicate a bug.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from tests.swarm.raft.safety import PROGRESS, STABILITY, Violation

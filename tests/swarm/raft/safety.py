@@ -4,8 +4,6 @@ The checker sees every server after each step, keeps its own history, and uses n
 identifies an entry by (index, term), treats a log as a list, and ignores configurations.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 from zlib import crc32
 

@@ -5,8 +5,6 @@ Each schedule is the shortest we know, in the style of the paper's Figure 8. Ser
 checker in `safety.py` runs after every step.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """When a leader proposes to leave a joint configuration by itself (etcd raft.go, `appliedTo`)."""
 
-from __future__ import annotations
-
 from swarmsim.swarm.raft import (
     ConfChange,
     ConfChangeSingle,

@@ -1,7 +1,5 @@
 """Differences between Raft implementations, following the table in `swarmsim.swarm.raft.dialects`."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

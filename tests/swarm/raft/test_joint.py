@@ -1,7 +1,5 @@
 """Joint consensus and learners (Raft paper, section 6; etcd confchange/). SwarmKit uses neither."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 import pytest

@@ -1,7 +1,5 @@
 """The state in which a leader starts its term (etcd raft.go, `becomeLeader`)."""
 
-from __future__ import annotations
-
 from swarmsim.swarm.raft import ProgressState, Role
 from tests.swarm.raft.network import grant, pump, server, ticks
 

@@ -1,7 +1,5 @@
 """The paper's initial state (Figure 2) and its rule for membership (section 6), as options of a server."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.swarm.raft import (

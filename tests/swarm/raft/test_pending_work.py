@@ -1,7 +1,5 @@
 """Work is pending exactly until a Ready hands it to the driver (etcd rawnode.go, `HasReady`)."""
 
-from __future__ import annotations
-
 from swarmsim.swarm.raft import ConfState, HardState, Snapshot
 from swarmsim.swarm.raft.messages import InstallSnapshot
 from tests.swarm.raft.network import entries, server

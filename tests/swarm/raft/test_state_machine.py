@@ -8,8 +8,6 @@ while the walk reaches deeper states. `test_ablation.py` shows that the walk det
 `swarmsim.swarm.raft.ablation`.
 """
 
-from __future__ import annotations
-
 import os
 from random import randrange
 from typing import Any

@@ -1,7 +1,5 @@
 """A subclass of RawNode changes its own rule, and leaves the other rules in force."""
 
-from __future__ import annotations
-
 from swarmsim.swarm.raft import RawNode, ReadOnly, ReadState
 from swarmsim.swarm.raft.ablation import node_class
 from swarmsim.swarm.raft.dialects import PaperDialect

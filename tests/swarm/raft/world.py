@@ -5,8 +5,6 @@ the result. Nothing happens without a call, so a schedule is a list of calls; `s
 sequences. Both the Hypothesis state machine and the schedules in `test_ablation` use it.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Sequence
 from random import Random

@@ -1,7 +1,5 @@
 """A store and its proposer, over a fake Raft that commits when the test calls `commit`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The published experiments, with few runs and wide tolerances. `swarmsim experiment NAME` runs them in full."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from pathlib import Path

@@ -8,8 +8,6 @@ leader, the choice among equal nodes, and the order of simultaneous commands. If
 repeated with other seeds, and any end state that it reaches is allowed.
 """
 
-from __future__ import annotations
-
 import sys
 from typing import NamedTuple
 

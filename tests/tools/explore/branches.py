@@ -15,8 +15,6 @@ take 1,758 of 1,950 branches (90.2%). The others are:
 - guards against states that a running swarm never has.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

@@ -12,8 +12,6 @@ the first 20 upstream bugs in 100 runs.
 The runs without a bug are those of `swarmsim explore` with the seeds 920001..922000 and 930001..934000.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Lists the mechanical changes to a module's functions, and applies them to the running interpreter."""
 
-from __future__ import annotations
-
 import ast
 import gc
 from collections import Counter

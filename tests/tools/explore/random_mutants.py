@@ -11,8 +11,6 @@ only an explanation or a tie. Others delay a volume, leave stale labels in the s
 which the invariants share with the scheduler.
 """
 
-from __future__ import annotations
-
 import argparse
 import importlib
 import os

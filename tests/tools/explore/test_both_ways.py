@@ -3,8 +3,6 @@
 `python -m tests.tools.explore.both_ways 1..5000 2` checks thousands of them.
 """
 
-from __future__ import annotations
-
 import pytest
 
 import swarmsim

@@ -1,7 +1,5 @@
 """A scenario's `budget:` limits the faults and steps that `explore` generates."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

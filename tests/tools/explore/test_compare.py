@@ -1,7 +1,5 @@
 """`explore --compare` and `checks: compare` report where a change makes a difference."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

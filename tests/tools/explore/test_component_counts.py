@@ -1,7 +1,5 @@
 """A search counts the runs in which each component acted, and does not pass if one never did."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Iterable

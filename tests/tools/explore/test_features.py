@@ -1,7 +1,5 @@
 """The generated exercises cover every feature in a short search, and keep to the limits of the user's file."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import swarmsim

@@ -1,7 +1,5 @@
 """`swarmsim explore --matrix`: a crash at each step of a service's creation."""
 
-from __future__ import annotations
-
 import pytest
 
 import swarmsim

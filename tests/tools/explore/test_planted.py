@@ -4,8 +4,6 @@ The minimized scenarios are stored in `found/`, so that a change of the generato
 `python -m tests.tools.explore.mutants` searches for them again, from seed 1.
 """
 
-from __future__ import annotations
-
 import tomllib
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`ClockedRaftNode` counts ticks afterwards, and must behave like a `RaftNode` that processes every tick."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from random import Random
 from typing import Any

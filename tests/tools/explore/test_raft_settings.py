@@ -1,7 +1,5 @@
 """The `cluster:` keys `raft:`, `only: raft` and `network.links` (docs/scenarios.md#cluster)."""
 
-from __future__ import annotations
-
 import tempfile
 from pathlib import Path
 from typing import Any

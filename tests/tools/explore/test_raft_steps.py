@@ -1,7 +1,5 @@
 """`propose`, `change_members`, `read`, `campaign`; spare servers; datagrams (docs/raft.md)."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """A run that ends with an impossible service continues with the commands that make the service possible."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`swarmsim explore` generates scenarios and reports those from which the swarm does not recover."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

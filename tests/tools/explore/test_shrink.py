@@ -1,7 +1,5 @@
 """Shrinking a failing scenario (`swarmsim.shrink`, `swarmsim shrink`)."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """`explore` counts the situations that put the invariants to the test, and generates each of them often enough."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A seed in a bug report or a log must keep its meaning when the language gains a step or a setting."""
 
-from __future__ import annotations
-
 import json
 import zlib
 

@@ -1,7 +1,5 @@
 """`checks: compare` reports a component that causes more downtime or lost requests than SwarmKit, and no other."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -3,8 +3,6 @@
 They were chosen from its history without regard to the invariants, to measure what `explore` finds.
 """
 
-from __future__ import annotations
-
 from swarmsim.swarm.manager.allocator import ports
 from swarmsim.swarm.manager.allocator.allocator import Allocator
 from swarmsim.swarm.manager.allocator.network import NetworkAllocator

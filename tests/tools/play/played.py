@@ -1,7 +1,5 @@
 """Lets a session run on, so that a test can see the effects of its actions."""
 
-from __future__ import annotations
-
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.tools.play.session import MIN_DURATION, MINUTE, Session

@@ -1,7 +1,5 @@
 """Serves a live session on a free port, for the length of a test."""
 
-from __future__ import annotations
-
 import socket
 import threading
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Free play: enabling rules, resuming a run, and the data that the animation gets about a swarm."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Lessons without a browser: their files, their conditions, and what a classroom permits."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from pathlib import Path

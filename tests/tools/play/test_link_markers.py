@@ -1,7 +1,5 @@
 """No marker is in a link unless the dialog lists its variable as kept, whichever action came before."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A link has no value that it calls replaced, and gives its receiver the sender's run."""
 
-from __future__ import annotations
-
 from base64 import b64encode
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The rows of the form for nodes, and the cluster that they describe."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

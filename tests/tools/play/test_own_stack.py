@@ -1,7 +1,5 @@
 """The playground's operations on the user's own stack, without a browser."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """In a shipped challenge, the order of a student's actions decides the result, even if Play is never pressed."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The requests and answers of the live page, without a browser."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess

@@ -1,7 +1,5 @@
 """The declarations from which docs/reference/lessons.md is generated are complete and valid."""
 
-from __future__ import annotations
-
 import pytest
 from pydantic import BaseModel
 

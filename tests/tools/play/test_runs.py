@@ -1,7 +1,5 @@
 """A server holds a run for each tab, and a default run."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

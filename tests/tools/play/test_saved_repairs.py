@@ -1,7 +1,5 @@
 """A saved test passes when a broken service is repaired, and fails when anything gets worse."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """What a saved test expects, and what a link carries, for the smallest runs that show each rule."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The server of `swarmsim play` accepts requests only from its own page."""
 
-from __future__ import annotations
-
 import json
 import urllib.error
 import urllib.request

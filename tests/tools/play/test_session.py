@@ -1,7 +1,5 @@
 """An interactive session can be saved as a scenario that repeats the same run."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

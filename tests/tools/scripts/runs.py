@@ -1,7 +1,5 @@
 """Functions that the tests of user's commands share."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Running a user's command in simulated time."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

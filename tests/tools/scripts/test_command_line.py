@@ -1,7 +1,5 @@
 """The command after `--` is checked before anything runs, and the files that it names are never overwritten."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """`expect` and `when` see the specs that a real controller writes."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.tools.scripts.runs import keys, sh

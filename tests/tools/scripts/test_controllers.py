@@ -1,7 +1,5 @@
 """Controllers: programs that run beside a scenario until it ends."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """`rollback_completed` does not mean that the replicas are back."""
 
-from __future__ import annotations
-
 import pytest
 
 import swarmsim

@@ -1,7 +1,5 @@
 """A command is judged by comparing the state that it leaves with that of its run without faults."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

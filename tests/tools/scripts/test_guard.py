@@ -4,8 +4,6 @@ Even with a broken guard, these tests reach only their own sockets. A test that 
 `docker` that only logs its calls, or an SDK whose default is the test's socket.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

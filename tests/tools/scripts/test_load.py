@@ -1,7 +1,5 @@
 """`x-sim.load`: the CPUs that a service's running replicas share, and the shipped autoscaler that follows it."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from contextlib import closing

@@ -1,7 +1,5 @@
 """The report on a program says which test to run next, and that test tells a wrong program from a correct one."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -1,7 +1,5 @@
 """`test --crash-points` interrupts scripts and controllers, finds their bugs, and passes their correct twins."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

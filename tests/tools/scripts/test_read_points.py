@@ -1,7 +1,5 @@
 """`test --crash-points` disturbs what a controller reads, and blames none for being slow or periodic."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """Judging a user's command."""
 
-from __future__ import annotations
-
 import json
 import os
 import socket

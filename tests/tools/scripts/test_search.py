@@ -1,7 +1,5 @@
 """`explore` tries every write of a command, and never repeats a run that may have used another daemon."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Iterator

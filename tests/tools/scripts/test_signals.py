@@ -1,7 +1,5 @@
 """However swarmsim is stopped, no process of the user's command and no temporary file stays behind."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import select

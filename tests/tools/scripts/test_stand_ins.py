@@ -1,7 +1,5 @@
 """The stand-ins for `sleep`, `timeout`, `date` and bash's clocks, compared with the originals on generated input."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The clock gives every waiting program its turn, or says that it cannot."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys

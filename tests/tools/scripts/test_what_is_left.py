@@ -1,7 +1,5 @@
 """What a script leaves behind is judged, whatever its exit code."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from pathlib import Path

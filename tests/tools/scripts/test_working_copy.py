@@ -1,7 +1,5 @@
 """A run in a copy of the working folder behaves as in the real folder, and leaves the real folder unchanged."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Ways for tests to talk to a server that they have started."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import os

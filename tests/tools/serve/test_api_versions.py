@@ -1,7 +1,5 @@
 """What API versions 1.51 to 1.55 changed, and what older clients still get."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from datetime import datetime

@@ -1,7 +1,5 @@
 """`swarmsim serve`, `env` and `inject` as separate processes, and the tutorial with the real docker CLI."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

@@ -1,7 +1,5 @@
 """docker-py, unmodified, against served hosts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import ExitStack, closing
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Edge cases in which responses follow the real engine: old API versions, refused settings, filters and logs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -4,8 +4,6 @@ The rules were seen on Debian 12's older engine, except for the clean end of a s
 after the last event, so the clean end follows the source of 29.7.2. A promotion is assumed to work like a join.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from contextlib import closing

@@ -1,7 +1,5 @@
 """The images, containers and volumes of one host, and the commands whose answers the user sets."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The estimator recovers the times of a simulated swarm from what `serve` shows, or reports them as unknown."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 from datetime import datetime, timedelta

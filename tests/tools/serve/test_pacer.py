@@ -1,7 +1,5 @@
 """Simulated time against a wall clock that the test controls."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.errors import SwarmsimError

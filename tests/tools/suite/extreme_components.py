@@ -3,8 +3,6 @@
 A twin is a subclass of the allowed component that it resembles, and differs from it only in the broken rule.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Orchestrators with a bug that only an interruption shows, and their correct twins."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`swarmsim test --baseline` fails if a service is under-replicated for longer than before."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

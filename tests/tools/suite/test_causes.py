@@ -1,7 +1,5 @@
 """`swarmsim test` explains each cause among the seeds of a file once."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Which commits are crash points, and how the effects of their runs are grouped. Nothing is simulated."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

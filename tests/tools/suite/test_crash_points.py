@@ -1,7 +1,5 @@
 """`test --crash-points` finds the bugs that lie between two writes, and blames no correct code."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import shutil

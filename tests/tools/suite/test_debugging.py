@@ -1,7 +1,5 @@
 """`test` and `shrink` help to debug a component."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The regression suite is fair: it passes every component that the manual allows, and fails one that breaks a rule."""
 
-from __future__ import annotations
-
 import inspect
 
 import pytest

@@ -1,7 +1,5 @@
 """`swarmsim test --mutate` names the expectations that cannot fail, and only those."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The regression suite for orchestration logic: its names, its files, and how it judges a component."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

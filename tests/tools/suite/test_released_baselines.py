@@ -1,7 +1,5 @@
 """The baselines that the releases from 0.4.0 on wrote for a shipped example are still compared."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

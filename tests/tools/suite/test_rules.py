@@ -1,7 +1,5 @@
 """`swarmsim test` names the broken rules first, and shows one failure of each."""
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

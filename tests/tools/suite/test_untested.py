@@ -1,7 +1,5 @@
 """Over several runs, an expectation or a component is untested only if no run tested it."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess

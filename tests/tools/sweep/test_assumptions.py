@@ -1,7 +1,5 @@
 """A sweep lists the assumptions of all its runs, and each only once."""
 
-from __future__ import annotations
-
 from swarmsim.tools.sweep.formatting import without_repeats
 
 

@@ -1,7 +1,5 @@
 """The interval allows for the outages that dense runs show, and does not take planned downtime for chance."""
 
-from __future__ import annotations
-
 import shlex
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Checks the statistics in `swarmsim.tools.sweep.distributions` against slow, obvious versions."""
 
-from __future__ import annotations
-
 import math
 from random import Random
 

@@ -1,7 +1,5 @@
 """The 95% intervals of a sweep cover the true value about 95% of the time, on distributions whose values are known."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import inf, log
 from random import Random

@@ -1,7 +1,5 @@
 """The interval of the mean uptime holds the value from probability theory. Drawn outages stand in for whole runs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import comb, isnan, log
 from random import Random

@@ -1,7 +1,5 @@
 """`swarmsim.sweep` runs one scenario with many seeds, with the same results in any process."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

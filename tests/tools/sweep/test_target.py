@@ -1,7 +1,5 @@
 """The verdict on a target and the paired difference keep their error rates. Drawn outages stand in for whole runs."""
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import accumulate
 from math import sqrt

@@ -1,7 +1,5 @@
 """The leader's certificate authority in isolation (SwarmKit ca/server.go)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Certificates and the root that nodes trust (SwarmKit ca/, node/), and whole swarms (integration/)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from random import Random
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """What becomes of a command that a follower forwards to a leader that fails."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

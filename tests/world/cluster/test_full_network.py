@@ -1,7 +1,5 @@
 """Tasks take all addresses of a network and leave none for their node, with the endings seen on real engines."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

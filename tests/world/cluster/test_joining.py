@@ -1,7 +1,5 @@
 """Forming and changing a swarm: init, join, promotion and demotion (SwarmKit node/, ca/, manager/)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The leader's role manager and key manager in isolation (SwarmKit manager/role_manager.go, keymanager)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

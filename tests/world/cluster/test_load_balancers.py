@@ -1,7 +1,5 @@
 """The load balancers of a full swarm track its containers."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 
 import pytest

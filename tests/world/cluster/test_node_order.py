@@ -1,7 +1,5 @@
 """The order in which the scheduler has met the nodes breaks ties between them."""
 
-from __future__ import annotations
-
 import swarmsim
 from swarmsim.swarm.manager.scheduler import Scheduler
 

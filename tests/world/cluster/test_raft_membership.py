@@ -1,7 +1,5 @@
 """Raft membership at the leader (SwarmKit manager/state/raft/raft.go, membership/cluster.go)."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

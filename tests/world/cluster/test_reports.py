@@ -1,7 +1,5 @@
 """What becomes of a task's status that is reported while its node is cut off."""
 
-from __future__ import annotations
-
 import pytest
 
 import swarmsim

@@ -1,7 +1,5 @@
 """Connections, certificates and Raft membership while nodes are promoted, demoted, replaced or down."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The rollback of an unhealthy release has the endings that were recorded on real engines."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """Root CA rotation (SwarmKit ca/reconciler.go), with the reconciler in isolation and in a full swarm."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -3,8 +3,6 @@
 Each step belongs to a different component: control API, CSI manager, scheduler, dispatcher, agent, orchestrator.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -6,8 +6,6 @@
 Hypothesis chooses the steps and shrinks failures. A refused command is a valid outcome.
 """
 
-from __future__ import annotations
-
 import os
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Autolock: managers that need a key to start (SwarmKit manager/deks.go, ca/keyreadwriter.go)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Clock skew, and its effect on issuing and validating certificates (`clock`, `rotate_ca`)."""
 
-from __future__ import annotations
-
 import pytest
 
 import swarmsim

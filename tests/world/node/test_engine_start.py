@@ -1,7 +1,5 @@
 """An engine needs time to start (moby cmd/dockerd/daemon.go `start`)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

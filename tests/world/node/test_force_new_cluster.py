@@ -1,7 +1,5 @@
 """Disaster recovery with `--force-new-cluster` (SwarmKit manager/state/raft/storage.go, node/node.go)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A node joins gossip once, when its first session brings the keys (libnetwork agent.go `agentSetup`)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Authentication of connections and authorization of calls (SwarmKit ca/auth.go, manager/manager.go)."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Creating a swarm: `init_swarm`, `join` with tokens, `leave` (moby daemon/cluster/swarm.go, SwarmKit ca/)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

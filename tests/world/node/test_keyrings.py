@@ -1,7 +1,5 @@
 """Gossip keys: a node that misses two rotations cannot gossip until the rotation after its return, or a restart."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """How long a task waits while its node joins an overlay network on which a member does not answer."""
 
-from __future__ import annotations
-
 from statistics import median
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Secrets reach only the nodes that need them (SwarmKit manager/dispatcher/assignments.go, agent/secrets)."""
 
-from __future__ import annotations
-
 import io
 from pathlib import Path
 from typing import Any

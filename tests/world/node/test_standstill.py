@@ -1,7 +1,5 @@
 """After a run's first hour, outages of managers and partitions are skipped, and the swarm wakes as if they were not."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from math import sqrt
 from typing import Any

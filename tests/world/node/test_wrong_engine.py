@@ -1,7 +1,5 @@
 """Engines that cannot run a swarm command report the reason (moby daemon/cluster/cluster.go `errNoManager`)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -4,8 +4,6 @@ The table comes from SwarmKit's generated wrappers (api/*.pb.go). It duplicates 
 under test does not check itself.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import swarmsim

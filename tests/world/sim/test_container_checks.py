@@ -1,7 +1,5 @@
 """A service that the managers accept but a real engine rejects does not run, even if it comes from a file."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

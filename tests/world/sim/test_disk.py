@@ -1,7 +1,5 @@
 """A host's disk: when writes become durable, and which of them survive a crash (`sim.disk`)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 

@@ -1,7 +1,5 @@
 """The driver keeps effects in order and runs one main handler at a time (`sim.driver`, `machine`)."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

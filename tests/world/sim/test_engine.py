@@ -1,7 +1,5 @@
 """The container engine of a host: pulls, starts, runs, stops, kills and crashes (`sim.engine`)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

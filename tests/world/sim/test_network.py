@@ -1,7 +1,5 @@
 """Packet delivery in a healthy network, under fault rules, and when a host dies (`sim.network`, `sim.links`)."""
 
-from __future__ import annotations
-
 import contextlib
 from collections import Counter
 from random import Random

@@ -1,7 +1,5 @@
 """A Go `panic` ends the engine's process, and systemd restarts it (`sim.host.Host.panic`)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

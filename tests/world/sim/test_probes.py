@@ -4,8 +4,6 @@ A skipped heartbeat draws no random numbers, so the timing of single runs differ
 the distribution of times over seeds.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import cache
 from statistics import mean, quantiles

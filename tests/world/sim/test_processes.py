@@ -1,7 +1,5 @@
 """Every machine runs as a named SimPy process of its own, and a crash ends that process."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Named random streams, and the clock of whole microseconds (`sim.rng`, `sim.clock`)."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The timers of a driver, which are built on SimPy timeouts that cannot be cancelled."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

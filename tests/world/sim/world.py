@@ -1,7 +1,5 @@
 """A small world for tests of `swarmsim.world.sim`: real SimPy, hosts and network, with scripted machines."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Maps each cause of an outage to its fixes, and adapts them to the stack file."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Defines a `Candidate` for a fix, which is written to the override file, tested only, or mere advice."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from swarmsim.advice.findings.finding import Cost, Setting

@@ -4,8 +4,6 @@ A method yields nothing if its change would be useless or unsafe for the service
 override file, unless it is *manual* (tested, but left to the user) or *advice* (not even tested).
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Proposes changes to the managers: more of them, or in more zones."""
 
-from __future__ import annotations
-
 from swarmsim.scenario.loader import Scenario
 from ..experiment import FixExperiment
 from .fix import Candidate

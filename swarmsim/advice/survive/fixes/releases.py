@@ -3,8 +3,6 @@
 A function that is named after a `Cause` yields the fixes for that cause, in the order in which they are tried.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Works out how many nodes a fix needs. On a smaller swarm, its tasks would stay pending, or its updates would hang."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Proposes a larger subnet for a network that runs out of addresses."""
 
-from __future__ import annotations
-
 import ipaddress
 from collections.abc import Iterator
 

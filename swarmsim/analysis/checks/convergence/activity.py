@@ -11,8 +11,6 @@ repeated change much sooner, but must compare the stored specs, so it runs only 
 A service that a component has scaled to zero must not stay there under load.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

@@ -6,8 +6,6 @@ converged. A *disturbance* is the start or end of a fault, or the sending of a s
 component's command is one too, unless the component never stops (`activity`).
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from functools import partial

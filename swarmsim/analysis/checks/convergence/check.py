@@ -8,8 +8,6 @@ loop, a component that never rests, a long outage that a component caused, a ser
 bound, and a broken release.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import partial
 

@@ -4,8 +4,6 @@ The scheduler avoids such a node only after five failures of one version of the 
 new leader counts from zero. Until then the swarm is making progress, so it is neither late nor stuck.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from swarmsim.api.states import TaskState

@@ -3,8 +3,6 @@
 This is deliberately independent of `history.nodes`, so that a check cannot share a bug with the reports.
 """
 
-from __future__ import annotations
-
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded
 from ..verdict import Handlers

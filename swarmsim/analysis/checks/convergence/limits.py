@@ -1,7 +1,5 @@
 """Defines the time limits that a scenario's settings and components can change."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from swarmsim.api.values import Micros

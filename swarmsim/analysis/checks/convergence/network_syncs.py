@@ -1,7 +1,5 @@
 """Measures how long tasks have waited for their nodes to join overlay networks, which deadlines must allow for."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import NamedTuple
 

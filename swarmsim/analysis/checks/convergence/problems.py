@@ -1,7 +1,5 @@
 """Describes why a service has not converged, with one `Violation` for each failing slot and for the service itself."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any

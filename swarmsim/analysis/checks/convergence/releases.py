@@ -8,8 +8,6 @@ such failure is enough in a service whose containers exit by themselves, because
 An exit with code 0 is a failure only if the service used to keep running.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
 

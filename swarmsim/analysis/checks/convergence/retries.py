@@ -6,8 +6,6 @@ A task that is lost during its restart delay is replaced only when that delay is
 slot waits twice.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 
 from swarmsim.api.states import TaskState

@@ -7,8 +7,6 @@ manager is a member. Neither holds while a node joins, is promoted or is demoted
 A manager that is off, or has left by force, stays a member until it is demoted and removed. That is not a violation.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from swarmsim.api.states import NodeRole

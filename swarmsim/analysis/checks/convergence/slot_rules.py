@@ -10,8 +10,6 @@ run on a node that joined or came back after the service was last written, becau
 (jobs/orchestrator.go `handleEvent`). If SwarmKit gives up on a user's request, the message says so.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Container
 

@@ -1,7 +1,5 @@
 """Defines the state that the *convergence* check tracks per service and slot, and the kinds of problem it finds."""
 
-from __future__ import annotations
-
 from swarmsim.trace.events import ServiceChanged, TaskChanged
 from swarmsim.trace.recorder import Recorded
 from ..violation import SlotKey

@@ -1,7 +1,5 @@
 """Follows the faults that make pulls take longer, for the bound of convergence."""
 
-from __future__ import annotations
-
 from swarmsim.api.values import Micros
 from swarmsim.trace import events
 from swarmsim.trace.recorder import Recorded

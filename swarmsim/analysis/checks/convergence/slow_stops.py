@@ -4,8 +4,6 @@ A long grace period alone does not raise the bound, because most containers exit
 stopped does, and for no longer than its own grace period. A container that runs after that has leaked.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.states import NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events

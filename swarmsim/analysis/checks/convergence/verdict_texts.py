@@ -1,7 +1,5 @@
 """Words the verdict of the check *convergence*, and its violations that concern time. `check` decides which applies."""
 
-from __future__ import annotations
-
 from math import ceil
 
 from swarmsim.analysis.history.entries import describe_command

@@ -7,8 +7,6 @@ So the cost per event does not depend on the number of tasks.
 The runner uses `ConvergenceWatch` during a run to detect the anchor `steady` and the end.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Container, Iterable
 from operator import attrgetter

@@ -1,7 +1,5 @@
 """Defines the interface between `evaluation.evaluate` and the judges in `properties.JUDGES`."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from typing import NamedTuple
 

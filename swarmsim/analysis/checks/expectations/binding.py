@@ -4,8 +4,6 @@ An anchor such as `crash` or `crash.end` names the start or end of a timeline en
 starts or its step is sent. An entry that is repeated, or applied to a few nodes at a time, has several *batches*.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any, Protocol
 

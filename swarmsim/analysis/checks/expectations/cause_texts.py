@@ -1,7 +1,5 @@
 """Describes the causes of outages and of surplus containers, in the same words for verdicts, `why` and the JSON."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.analysis.history import History

@@ -9,8 +9,6 @@
   running counts as finished.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """Explains a failure of a property that counts events (see `counters`)."""
 
-from __future__ import annotations
-
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.downtime import MIN_UPTIME, outage_periods
 from swarmsim.analysis.history.step_function import FOREVER

@@ -1,7 +1,5 @@
 """Judges the properties that count events: between `from` and `until`, or in the whole run."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 
 from swarmsim.analysis.history import History, ServiceOutage

@@ -4,8 +4,6 @@ The trace shows whether anything may still happen. Only then is the run repeated
 the counted events is among it.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 

@@ -10,8 +10,6 @@ nodes of that one. A node that only some of them hit is judged only after those,
 A node that none of them hit is judged after all of them. With `at`, every node is judged in every repetition.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Judges a count of the events that have certain values, such as `{event: BecameLeader, node: m3, count: 0}`."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -7,8 +7,6 @@ and those after it. If the expectation then fails, its verdict is UNKNOWN instea
 Entries that begin before the condition is met are kept, because they may have been the cure.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.analysis.history import History, View

@@ -4,8 +4,6 @@ An entry is *later* if it begins after the `after` time. With `after: NAME.end`,
 as the next reboot of a series does. Nothing here depends on the expectation's limit.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter
 from functools import partial

@@ -1,7 +1,5 @@
 """Explains a time without a leader in whole sentences: its faults, and whether the managers had a quorum."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import islice
 

@@ -1,7 +1,5 @@
 """Explains a failure of a property that has a value at every instant (see `levels`)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from math import ceil
 from typing import Any, NamedTuple

@@ -22,8 +22,6 @@ a related entry. If the run ends before `until`, the expectation is decided only
 `crash_loops`).
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Sequence
 from dataclasses import replace

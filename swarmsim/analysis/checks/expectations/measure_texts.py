@@ -1,7 +1,5 @@
 """States what was measured for a property that has a value at every instant, together with the expectation's limit."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.analysis.history import History

@@ -1,7 +1,5 @@
 """Judges what a node itself knows. `history.node_views` and `history.proposed_values` define the values."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Summarizes one outage. The text report, `test`, the figure, the page and the JSON all format this summary."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 from swarmsim.analysis.history import History, ServiceOutage, View

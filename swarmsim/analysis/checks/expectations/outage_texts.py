@@ -1,7 +1,5 @@
 """Explains an outage in whole sentences: what took the replicas, and what kept them away."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

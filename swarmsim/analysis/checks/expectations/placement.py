@@ -5,8 +5,6 @@ it are those of the service, and those that move a node to another place. Unlike
 nothing about a recovery, so it may stay true during an outage.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from itertools import dropwhile
 from typing import NamedTuple

@@ -4,8 +4,6 @@
 `counters` and `restored`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

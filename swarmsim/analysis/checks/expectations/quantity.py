@@ -1,7 +1,5 @@
 """Defines a value over time with a condition on it, which `levels` judges and `level_texts` describes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, NamedTuple
 

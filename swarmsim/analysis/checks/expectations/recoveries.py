@@ -16,8 +16,6 @@ off, cut off or frozen (see `history.absent_nodes`). When such a node is back, i
 with `after`. The PASS has a caveat if it depends on that.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from typing import NamedTuple
 

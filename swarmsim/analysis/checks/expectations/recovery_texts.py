@@ -1,7 +1,5 @@
 """Explains a failure of `restored_within` or `reachable_within`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from swarmsim.analysis.history import History, View

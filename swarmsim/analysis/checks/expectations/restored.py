@@ -20,8 +20,6 @@ outage is `undisturbed`, which causes a warning. `restored_texts.py` words a PAS
 FAIL. Throughout, `e` is the expectation, and `end` is the time at which the run ended.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from swarmsim.analysis.history import History, View

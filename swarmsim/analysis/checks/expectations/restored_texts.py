@@ -1,7 +1,5 @@
 """Words a PASS or an UNKNOWN that `restored.py` has decided. `recovery_texts.py` explains a FAIL."""
 
-from __future__ import annotations
-
 from swarmsim.analysis.history import History, View
 from swarmsim.analysis.history.constraints import explain_unplaced_services
 from swarmsim.analysis.history.downtime import first_loss, outage_periods

@@ -3,8 +3,6 @@
 No condition holds while the service or node is not in the store, not even that a label is absent.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.analysis.history import History, StepFunction

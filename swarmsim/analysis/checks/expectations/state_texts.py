@@ -3,8 +3,6 @@
 An entry is named only if the trace links it to that state, and never if it began after that time.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable
 from operator import attrgetter

@@ -5,8 +5,6 @@ must not decide the verdict. A subject that stays down then fails, and one that 
 100% in a longer run, so it cannot fail. If its containers keep exiting, its uptime is not known.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from fractions import Fraction
 from functools import partial

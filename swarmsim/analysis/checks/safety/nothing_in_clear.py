@@ -4,8 +4,6 @@ The swarm's own traffic, including secrets, uses mutual TLS, and gossip is encry
 therefore the requests and responses of containers that cross between two nodes on a network without `encrypted`.
 """
 
-from __future__ import annotations
-
 from swarmsim.analysis.history import History
 from swarmsim.analysis.history.requests import ClientRequests, InterceptedRequests
 from swarmsim.api.values import Micros

@@ -23,8 +23,6 @@ After a crash, a disk may hold an entry that the trace never reported, because i
 Entries that the trace cannot confirm after a restart are unknown (None), and never cause a violation.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right, insort
 from collections.abc import Callable
 from typing import NamedTuple

@@ -4,8 +4,6 @@ The check compares the secrets in each agent's memory with the tasks in the stor
 that a task has ended, so a node that is DOWN may keep its secrets.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.states import NodeRole, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.trace.disturbs import Effect

@@ -15,8 +15,6 @@ SwarmKit's code allows more than that model, and so does this check:
 The tasks that had ended before the run began (a scenario's `now` section) are created in their final state.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from swarmsim.api.states import TRANSITIONS, Component, TaskState

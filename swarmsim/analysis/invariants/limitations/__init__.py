@@ -5,8 +5,6 @@ that recognizes the problems it causes. docs/reference/limitations.md is generat
 scenario in `scenarios/limitations`. A problem that no entry explains is a violation.
 """
 
-from __future__ import annotations
-
 from . import nodes, tasks, updates
 from .base import Limitation
 

@@ -1,7 +1,5 @@
 """Defines an entry in the catalog of SwarmKit limitations."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

@@ -5,8 +5,6 @@ one node explains only that node's problems. A limitation that leaves no leader 
 late for the last leader to fix them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from itertools import pairwise
 

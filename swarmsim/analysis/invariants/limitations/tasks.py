@@ -3,8 +3,6 @@
 Each predicate returns whether its limitation explains a problem. The table at the end describes them.
 """
 
-from __future__ import annotations
-
 from swarmsim.analysis.checks.convergence import slots
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.api.objects import Task

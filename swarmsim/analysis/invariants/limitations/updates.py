@@ -4,8 +4,6 @@ Each predicate returns whether its limitation explains a problem; the table at t
 the outdated tasks and the status of the service that is being updated.
 """
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 from swarmsim.analysis.checks.convergence import slots

@@ -3,8 +3,6 @@
 The end state cannot show this, because the next assignment or session repairs a lost message.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from swarmsim.api.objects import Task, Volume

@@ -1,7 +1,5 @@
 """Checks that each object gets the addresses, ports and VXLAN ids that it asks for, and none is allocated twice."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Checks that restart attempts are counted per slot and spec version, within the window, and across leaders."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import ClassVar
 

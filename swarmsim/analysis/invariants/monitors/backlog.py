@@ -5,8 +5,6 @@ The check runs just before each command and fault, because those often repair su
 It is skipped on a network with `loss` or `links`, and after a fault that holds up messages or delays work.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import ClassVar
 

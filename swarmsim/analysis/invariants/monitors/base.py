@@ -1,7 +1,5 @@
 """Defines the base class of the monitors, which check invariants while a run is in progress."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any, ClassVar, NamedTuple
 

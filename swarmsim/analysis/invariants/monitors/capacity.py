@@ -6,8 +6,6 @@ Capacity is judged while there is a leader with a quorum, and no fault other tha
 need a platform, a plugin, a generic resource or a cluster volume are judged only at the end.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from swarmsim.analysis.checks.convergence.limits import MAX_COMPONENT_WAIT

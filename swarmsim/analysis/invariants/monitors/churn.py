@@ -5,8 +5,6 @@ tasks six times. The count starts again after a fault, an operator's command, an
 a task, or six minutes without such a change.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import ClassVar
 

@@ -13,8 +13,6 @@ To override the operator, an orchestrator lists fields in its class attribute `o
 This is also checked without `checks: invariants`, but then it does not end the run.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, ClassVar, NamedTuple
 

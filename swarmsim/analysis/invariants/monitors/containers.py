@@ -1,7 +1,5 @@
 """Checks that a container starts only when it should and has what it needs, and that its task's status is true."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from swarmsim.api.health import Health

@@ -4,8 +4,6 @@ A busy leader may be late by any amount. A deadline therefore counts from the ti
 idle, and is missed only if the leader is idle after it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ The check `raft safety` judges each event separately. This monitor looks for sta
 that must not happen in a healthy cluster.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from swarmsim.api.values import Micros

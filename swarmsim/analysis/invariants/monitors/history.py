@@ -1,7 +1,5 @@
 """Checks that the reaper leaves a slot as many tasks as its limit asks for."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import ClassVar
 

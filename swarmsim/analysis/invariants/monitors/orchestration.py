@@ -4,8 +4,6 @@ The end state cannot show this: a service that was restarted a hundred times als
 such as after a change of leader or on a node that was recently unreachable, no violation is reported.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from typing import ClassVar, NamedTuple
 

@@ -5,8 +5,6 @@ Only plain cases are timed: a slot with one old and one new task, and an update 
 A global service's update is not timed. Deadlines count only from the time at which the leader is idle.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import ClassVar

@@ -3,8 +3,6 @@
 Everything is recomputed from the store, so that a mistake in the scheduler's own bookkeeping is detected.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator
 from typing import ClassVar

@@ -3,8 +3,6 @@
 The end state cannot show this. The node is back by then, so a swarm that merely waited for it would also look healthy.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from swarmsim.analysis.checks.convergence.limits import allowed_grace, detection_time

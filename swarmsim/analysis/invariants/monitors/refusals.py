@@ -1,7 +1,5 @@
 """Checks the content of refusals: an error has SwarmKit's code, and `no suitable node` counts nodes correctly."""
 
-from __future__ import annotations
-
 import re
 from typing import ClassVar
 

@@ -1,7 +1,5 @@
 """Checks that restarts follow the restart policy, and that a job starts no more tasks than its spec allows."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from typing import ClassVar
 

@@ -3,8 +3,6 @@
 These are checked during the run, because the end state hides them: by then even a manager that was off is back.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from swarmsim.api.states import NodeRole, NodeState

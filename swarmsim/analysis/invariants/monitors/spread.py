@@ -5,8 +5,6 @@ first task, because the scheduler then knew the whole store. SwarmKit does not e
 (scheduler.go `scheduleNTasksOnNodes`), so the tasks after the first are judged only in simple cases.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from math import ceil
 from typing import ClassVar, NamedTuple

@@ -1,7 +1,5 @@
 """Checks that allocations stay the same under any leader: addresses, subnets, ports, and the spec of each version."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from swarmsim.api.objects import Network, Service, Task

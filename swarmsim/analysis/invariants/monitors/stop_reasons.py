@@ -4,8 +4,6 @@ A write may have been decided long before it is committed, so a reason counts if
 was created. The reasons are computed here, independently of the code that acts on them.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from dataclasses import replace
 from typing import ClassVar

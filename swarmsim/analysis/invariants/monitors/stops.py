@@ -8,8 +8,6 @@ node, only the stops made with `move` count.
 A component may not scale a service to zero while a client sends it requests, unless that client has only just begun.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from swarmsim.analysis.checks.convergence.activity import STOPPED_UNDER_LOAD

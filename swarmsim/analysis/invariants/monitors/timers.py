@@ -1,7 +1,5 @@
 """Checks two of the leader's timers: the scheduler's debounce delay, and the orphaning of a dead node's tasks."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from swarmsim.api.states import NodeState

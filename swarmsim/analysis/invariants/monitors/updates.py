@@ -7,8 +7,6 @@ they exceed `max_failure_ratio` of the outdated slots. `monitor` is not judged i
 clock.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, field

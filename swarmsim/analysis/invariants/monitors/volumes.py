@@ -1,7 +1,5 @@
 """Checks that a task gets only cluster volumes that it may use, keeps them while it runs, and then releases them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import ClassVar
 

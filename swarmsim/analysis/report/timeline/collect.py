@@ -5,8 +5,6 @@ same key and the same root, the event at the start of their chain of causes. Mes
 placement of tasks during an update are left out on purpose; only their effects are reported.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Sequence
 from typing import Any

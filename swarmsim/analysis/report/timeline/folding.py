@@ -7,8 +7,6 @@ the user wrote is never folded, unless it is repeated or part of a runbook. Neit
 property, nor a new leader, unless there are more of them than both `MAX_KEPT_LEADERS` and the rows of such entries.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Collection, Sequence
 from itertools import groupby, pairwise

@@ -7,8 +7,6 @@ target of a fault has its own rows, and new ones for each death. The other nodes
 The periodic full synchronization never gets a row. A node that is declared dead gets one in every timeline.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterator

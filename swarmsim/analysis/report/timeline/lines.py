@@ -9,8 +9,6 @@ In an update or a loop, causes and effects alternate. The first occurrence is th
 repetitions becomes a single line that holds all of their kinds. So no line comes before one of its causes.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field, replace
 from itertools import groupby

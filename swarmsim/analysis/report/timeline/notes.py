@@ -5,8 +5,6 @@ fact; all other kinds are defined here. `collect` and `task_notes` create the no
 `wording` writes the text.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

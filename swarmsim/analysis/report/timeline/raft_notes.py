@@ -5,8 +5,6 @@ up, and changes of members. It also shows writes that are not committed in their
 raft`), and backoffs of 5 s or more.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from functools import partial

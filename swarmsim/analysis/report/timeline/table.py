@@ -1,7 +1,5 @@
 """Lays out the timeline of a run: the time, the available replicas, the actor and the text of each row."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from functools import cache
 from itertools import groupby

@@ -4,8 +4,6 @@ Only the first `create`, `deploy` or scaling up shows every stage. The news of a
 start-up and in updates or crash loops.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from itertools import pairwise

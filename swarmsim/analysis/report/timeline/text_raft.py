@@ -1,7 +1,5 @@
 """Writes the timeline text about Raft's logs and members, and the reasons for missing votes and heartbeats."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 

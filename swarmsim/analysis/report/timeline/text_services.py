@@ -3,8 +3,6 @@
 Each `format_` function takes a group of notes (the facts on one line), and returns that line and any lines below it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from swarmsim.analysis.history import History

@@ -4,8 +4,6 @@ Both come from `report.sentences`. A kind of row that needs more, such as the vo
 one of the `text_` modules, which `FORMATTERS` lists. To add a kind of row, record its note in `collect`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any

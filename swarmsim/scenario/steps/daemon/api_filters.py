@@ -1,7 +1,5 @@
 """Parses booleans and filters in the query of an Engine API request (moby api/server/httputils, api/types/filters)."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping
 

@@ -3,8 +3,6 @@
 The classes work like those of `api_writes.py`. `yield from ()` makes a generator of a method that takes no time.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.behaviour import settings_for_image
 from swarmsim.api.docker_json import container_id
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR

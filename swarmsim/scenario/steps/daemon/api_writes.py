@@ -5,8 +5,6 @@ the request with the verb of the equivalent scenario step, so that reports and c
 executes it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import replace

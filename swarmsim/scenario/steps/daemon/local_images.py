@@ -1,7 +1,5 @@
 """Finds and removes the images of one daemon (moby daemon/images). Names with the same digest are one image."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

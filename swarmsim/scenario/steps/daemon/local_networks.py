@@ -1,7 +1,5 @@
 """The networks that belong to one daemon, such as `bridge` (moby daemon/network.go). Tasks never use them."""
 
-from __future__ import annotations
-
 import ipaddress
 from dataclasses import replace
 

@@ -8,8 +8,6 @@ its proxy, the leader's control API), and waits or fails where a write would. A 
 change the simulation, and a saved scenario needs only the writes.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from collections.abc import Generator

@@ -1,7 +1,5 @@
 """Chooses a name for a service that is sent without one (moby daemon/cluster/convert `ServiceSpecToGRPC`)."""
 
-from __future__ import annotations
-
 from collections.abc import Container
 from typing import Any
 

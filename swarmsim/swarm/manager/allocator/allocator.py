@@ -7,8 +7,6 @@ minutes after the last try. A `cause` is the number of the trace event that led 
 is the event that freed a resource, and the later of the two events counts as the cause.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Explains why the allocator leaves a task in the state NEW, so that a user can fix it. SwarmKit only logs this."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from swarmsim.api.objects import NetworkAttachment, Service, Task

@@ -6,8 +6,6 @@ free one after the last), so a freed one is not reused immediately. A network wi
 VXLAN ID in each, and tries the subnets in turn for an address.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from collections.abc import Collection, Iterable

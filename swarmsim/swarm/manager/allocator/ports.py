@@ -4,8 +4,6 @@ Follows SwarmKit's manager/allocator/portallocator.go. Only ingress-mode ports a
 unchanged, and the scheduler prevents conflicts between them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

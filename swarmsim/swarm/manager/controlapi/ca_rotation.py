@@ -5,8 +5,6 @@ result is the current root, the current root with a different key, or a root wit
 `ca.rotation` then carries out. A root without its key can sign only through an external CA, which must be reachable.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.objects import Cluster, RootCa, RootRotation
 from swarmsim.api.specs import YEAR, ClusterSpec, ExternalCa, RootCertificate
 from swarmsim.api.values import Micros

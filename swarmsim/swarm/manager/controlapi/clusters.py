@@ -3,8 +3,6 @@
 Follows SwarmKit's manager/controlapi/cluster.go. Changes to the root CA are decided in `ca_rotation`.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

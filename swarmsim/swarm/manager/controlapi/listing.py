@@ -3,8 +3,6 @@
 The answers come from this manager's store, with secret data and keys removed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

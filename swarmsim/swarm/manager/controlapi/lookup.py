@@ -5,8 +5,6 @@ lookup therefore raises `EngineError`. If the object disappears between the look
 from SwarmKit instead (`refetch`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Serves the control API's requests for networks. Follows SwarmKit's manager/controlapi/network.go."""
 
-from __future__ import annotations
-
 import ipaddress
 from collections.abc import Container
 from typing import Any

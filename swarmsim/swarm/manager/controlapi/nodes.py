@@ -1,7 +1,5 @@
 """Serves the control API's requests to update and remove nodes. Follows SwarmKit's manager/controlapi/node.go."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

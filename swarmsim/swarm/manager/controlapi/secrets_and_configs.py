@@ -3,8 +3,6 @@
 Follows SwarmKit's manager/controlapi/secret.go and config.go.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

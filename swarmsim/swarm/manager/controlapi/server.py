@@ -1,7 +1,5 @@
 """Routes control API requests. Each request runs in its own handler, so that a slow one does not block others."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Serves the control API's requests for services. Follows SwarmKit's manager/controlapi/service.go."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.api import messages as m

@@ -1,7 +1,5 @@
 """Serves the control API's requests for tasks. Follows SwarmKit's manager/controlapi/task.go."""
 
-from __future__ import annotations
-
 from swarmsim.api import messages as m
 from swarmsim.api.objects import Task
 from swarmsim.machine import Outbox

@@ -4,8 +4,6 @@ Creating a volume only stores it. Tasks can use it after the driver has created 
 only marks it, so that the driver can delete it first. With `force`, the object is deleted without calling the driver.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -7,8 +7,6 @@ sent. A cluster volume is sent with its secrets once it is published on the node
 release it, and its secrets stay until the node has done so.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -11,8 +11,6 @@ session is to stop skipping them.
 Not modeled: log streams. A change to only a node's status is not sent to its agent, which would ignore it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping
 from dataclasses import field
 from typing import Any

@@ -1,7 +1,5 @@
 """The dispatcher's timing constants and registration limit (SwarmKit manager/dispatcher/nodes.go, dispatcher.go)."""
 
-from __future__ import annotations
-
 from swarmsim.api.records import dataclass
 from swarmsim.machine import Micros
 

@@ -3,8 +3,6 @@
 Each function returns a callback that makes the change in a transaction.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

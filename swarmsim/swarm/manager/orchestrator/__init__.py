@@ -36,8 +36,6 @@ one is kept or gets scarce resources, tasks are sorted by ID, as in SwarmKit. Th
 * Tasks of one job that end in the same commit trigger one reconciliation instead of one each, with the same result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from swarmsim.machine import Machine

@@ -4,8 +4,6 @@ Each call runs the control API's own handler inside the component's machine, so 
 component's.
 """
 
-from __future__ import annotations
-
 import inspect
 import sys
 from collections.abc import Callable, Generator, Mapping

@@ -1,7 +1,5 @@
 """The outbox of a user's orchestrator, which watches the component's handlers for mistakes. Not part of SwarmKit."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Generator
 from typing import Any

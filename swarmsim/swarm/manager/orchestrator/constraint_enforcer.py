@@ -5,8 +5,6 @@ each node whenever it changes. It ignores changes to services, and does not enfo
 the limit of replicas per node.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.constraints import node_matches
 from swarmsim.api.ids import by_id
 from swarmsim.api.objects import Node, Service, Task

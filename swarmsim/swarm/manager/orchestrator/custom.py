@@ -3,8 +3,6 @@
 It is not part of SwarmKit. See docs/components.md.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping
 from functools import cached_property
 from typing import Any, cast

@@ -8,8 +8,6 @@ With `checks: invariants`, that includes a service's spec without a new version.
 components that were written before `Orchestrator.api` keep working.
 """
 
-from __future__ import annotations
-
 import sys
 from dataclasses import fields
 from typing import Any

@@ -4,8 +4,6 @@ An enforcer checks all objects of its type at startup, and each object again whe
 setting the task's observed state to REJECTED. The orchestrators then handle the restart.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Mapping
 from typing import Any, ClassVar, NamedTuple

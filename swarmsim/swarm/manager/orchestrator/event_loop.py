@@ -6,8 +6,6 @@ runs as a concurrent handler with a backlog of commits, while the restart and up
 immediately.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Container, Mapping
 from typing import Any, ClassVar

@@ -5,8 +5,6 @@ followed by any restarts that are due. When SwarmKit reconciles a node, it may u
 status to decide which tasks are updatable. Here each service uses its own status.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from swarmsim.api.constraints import Constraint, node_matches

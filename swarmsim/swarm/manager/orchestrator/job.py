@@ -6,8 +6,6 @@ down therefore has no effect until the job is reconciled for another reason. Eac
 *iteration*, which runs the job again.
 """
 
-from __future__ import annotations
-
 from itertools import islice
 
 from swarmsim.api.constraints import node_matches

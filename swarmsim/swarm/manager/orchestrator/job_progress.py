@@ -5,8 +5,6 @@ stays finished, so this module rechecks only the *open* (unfinished) tasks of th
 results. `scan` does the full count, and is used when the service has changed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from heapq import heappop, heappush
 

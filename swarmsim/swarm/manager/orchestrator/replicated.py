@@ -15,8 +15,6 @@ path:
 A task's states are ordered, and those after RUNNING mean that it has ended.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.ids import by_id, new_id
 from swarmsim.api.objects import Node, Service, Task
 from swarmsim.api.specs import NO_RESOURCES, PublishMode, Replicated

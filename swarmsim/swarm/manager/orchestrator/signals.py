@@ -4,8 +4,6 @@ A handler is a generator that yields effects, such as store writes, to the simul
 is then resumed when the signal fires. The simulation never sees signals, because `run_with_signals` intercepts them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator
 from contextlib import contextmanager
 from typing import Any

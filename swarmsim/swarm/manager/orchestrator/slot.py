@@ -4,8 +4,6 @@ Follows SwarmKit's manager/orchestrator/slot.go and replicated/slot.go. A replic
 and a replicated job from 0. A global service has one slot per node.
 """
 
-from __future__ import annotations
-
 from random import Random
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ Follows SwarmKit's manager/orchestrator/{task,service}.go and api/defaults/servi
 that runs in a transaction, and `cause` is the trace event that led to it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

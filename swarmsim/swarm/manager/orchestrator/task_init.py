@@ -4,8 +4,6 @@ Follows SwarmKit's manager/orchestrator/taskinit/init.go. It deletes the tasks o
 mode fix its own tasks, resumes interrupted restart delays, and rebuilds the restart history.
 """
 
-from __future__ import annotations
-
 from typing import Protocol
 
 from swarmsim.api.objects import Service, Task

@@ -5,8 +5,6 @@ its history may be too long. The reaper works in batches: 250 ms after the first
 than 1,000 slots and tasks are waiting.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

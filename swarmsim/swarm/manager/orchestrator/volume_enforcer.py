@@ -3,8 +3,6 @@
 Follows SwarmKit's manager/orchestrator/volumeenforcer/volume_enforcer.go. A paused volume keeps its tasks.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.objects import Task, Volume
 from swarmsim.api.states import Availability, TaskState
 from .enforcer import Enforcer

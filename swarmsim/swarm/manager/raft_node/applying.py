@@ -3,8 +3,6 @@
 Follows SwarmKit's raft.go `processCommitted`, `processEntry` and `doSnapshot`. `self.raw` is the Raft core.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

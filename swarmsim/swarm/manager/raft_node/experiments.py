@@ -6,8 +6,6 @@ raft`). Requests go straight to the Raft core, like calls to etcd's `Node`. The 
 swarm.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from math import ceil
 from typing import Any

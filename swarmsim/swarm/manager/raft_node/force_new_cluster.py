@@ -5,8 +5,6 @@ dropped. Entries that remove every other member are then appended, and marked as
 data is kept.
 """
 
-from __future__ import annotations
-
 from swarmsim.swarm.raft.membership import ConfChange, ConfChangeType
 from swarmsim.swarm.raft.messages import Entry, EntryType
 from .storage import RaftStorage, Recovered, Writes

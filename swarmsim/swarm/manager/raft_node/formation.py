@@ -1,7 +1,5 @@
 """Builds the Raft group of a pre-formed cluster, by running Raft before simulated time starts."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any, Protocol
 

@@ -4,8 +4,6 @@
 (see `ticks`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Mapping
 from contextlib import suppress
 from typing import Any

@@ -5,8 +5,6 @@ arrive during a disk write go to the core immediately, and their effects join th
 write, one of them runs afterward and the rest are dropped. `self.raw` is the core.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from functools import lru_cache
 from typing import Any

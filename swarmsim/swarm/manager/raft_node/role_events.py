@@ -1,7 +1,5 @@
 """The layer of `RaftNode` that records changes of Raft role, term and leader in the trace."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.machine import Outbox

@@ -1,7 +1,5 @@
 """The base layer of `RaftNode`: its fields, its queries, and how its Raft core is restored from disk."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import replace

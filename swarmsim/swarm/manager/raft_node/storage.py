@@ -19,8 +19,6 @@ Broken snapshots are deleted instead of renamed to `.broken`. Entries that a lea
 after a restart, whereas etcd reads them again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from enum import Enum
 from typing import Any, NamedTuple

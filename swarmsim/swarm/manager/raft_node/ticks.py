@@ -9,8 +9,6 @@ In a long run, a leader also skips heartbeats while a minority of the members is
 has found them inactive. It then excuses them, so that its followers and the agents can skip their heartbeats too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from swarmsim.api.heartbeat import FIRST_HOUR

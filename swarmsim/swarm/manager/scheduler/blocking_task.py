@@ -4,8 +4,6 @@ A start-first update stops the old task only after the new one runs, and has no 
 port, or more memory together than the node has, the update hangs forever. SwarmKit reports only "no suitable node".
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from swarmsim.api.objects import Task

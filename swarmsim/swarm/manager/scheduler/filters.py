@@ -5,8 +5,6 @@ it. Tasks with equal requirements pass the same nodes. `check` turns a requireme
 filters run in the order of `FILTERS`, and a rejected node is counted against the first filter that rejects it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable
 from enum import Enum
 from typing import Any, NamedTuple

@@ -4,8 +4,6 @@ Follows SwarmKit's api/genericresource (parse.go, validate.go, resource_manageme
 to a node's free count, or to its free names in their original order.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from swarmsim.api.specs import GenericResource

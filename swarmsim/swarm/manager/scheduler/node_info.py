@@ -6,8 +6,6 @@ its resources and host ports until it is reported to have ended. No method's cos
 for `set_node` on a node with user-defined resources.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from swarmsim.api.objects import Node, Task

@@ -7,8 +7,6 @@ SwarmKit keeps the nodes in a Go map, so each iteration visits them in a fixed o
 has a *place* in that order: a number that stays the same when other nodes are added or removed.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterable
 from random import Random

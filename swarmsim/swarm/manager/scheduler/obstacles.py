@@ -4,8 +4,6 @@ SwarmKit's error counts only the first filter that a node fails. So "insufficien
 nodes that a constraint excludes anyway. This runs the same filters, but all of them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import NamedTuple

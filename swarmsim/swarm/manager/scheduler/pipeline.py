@@ -4,8 +4,6 @@ Follows SwarmKit's manager/scheduler/pipeline.go. The counts of rejected nodes a
 part of a group was placed, the explanation therefore covers only the nodes that were checked since.
 """
 
-from __future__ import annotations
-
 from .filters import FILTERS, Check, FilterInput, TaskRequirements
 from .node_info import NodeInfo
 

@@ -3,8 +3,6 @@
 This is not part of SwarmKit; see docs/components.md. The filters still apply, so every node offered can run the task.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from random import Random
 

@@ -7,8 +7,6 @@ version, and places each group (`spread`, `tree`). Decisions are applied to the 
 undone if the store rejects them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Iterator, Mapping
 from functools import partial
 from random import Random

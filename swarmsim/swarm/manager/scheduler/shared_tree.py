@@ -8,8 +8,6 @@ The tree has a level for each spread preference, and nodes in its leaves. A *pla
 *verdict* is the index of the first filter that rejects a node, or `PASSED`.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort
 from collections.abc import Iterator
 

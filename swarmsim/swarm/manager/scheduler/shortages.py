@@ -1,7 +1,5 @@
 """Finds the resources that a pending task lacks, for reports. SwarmKit's error says only "insufficient resources"."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from swarmsim.api.objects import Task

@@ -11,8 +11,6 @@ surprising results are the same as in SwarmKit:
 * A branch of a nested tree can get one task more than its fair share.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort
 from collections.abc import Callable, Iterator, Sequence
 from heapq import heappush, heapreplace

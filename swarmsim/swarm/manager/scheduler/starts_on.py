@@ -4,8 +4,6 @@ This is not part of SwarmKit. It only sets up the starting state: the node must 
 placed by the scheduler as usual.
 """
 
-from __future__ import annotations
-
 from swarmsim.api.objects import Task
 from swarmsim.swarm.store.memory_store import MemoryStore, slot_key
 

@@ -8,8 +8,6 @@ A *place* is a node's position in `NodeSet`, and a *walk* visits the nodes in th
 *verdict* is the index of the first filter that rejects a node, or `PASSED`.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort
 from collections.abc import Iterator
 from functools import lru_cache

@@ -10,8 +10,6 @@ SwarmKit bugs. SwarmKit does not reserve the volumes of preassigned tasks (globa
 while they are in use. It also notices a change in a volume's availability only after a change of leader.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import field
 from typing import NamedTuple

@@ -4,8 +4,6 @@ The leader may be elected a second time without a restart, so that it still has 
 have been promoted while another manager was down, so that this manager has never heard of it.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from .rollouts import GAP, RolloutGenerator

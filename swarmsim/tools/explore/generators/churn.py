@@ -5,8 +5,6 @@ updater's pace shows only if an update has both parallelism and a delay. A votin
 diverged.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from swarmsim.scenario.faults.partition import Partition

@@ -3,8 +3,6 @@
 Each replicated or global service gets 10 requests per second, and a published port if that is necessary and possible.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 

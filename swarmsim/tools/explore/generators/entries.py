@@ -4,8 +4,6 @@ The settings are read from the verb's class (`selector_fields` and the JSON sche
 included automatically. The subclasses in `sequence` and `phases` build timelines for swarms and for Raft-only clusters.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache

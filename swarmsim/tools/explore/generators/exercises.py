@@ -5,8 +5,6 @@ constraint only when a label changes. Generated independently, the two rarely co
 that combines them, and leaves the values, the timing and the faults random.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 

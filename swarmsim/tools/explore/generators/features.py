@@ -5,8 +5,6 @@ commands that concern every service, and `rounds` adds the timing and the faults
 `python -m tests.tools.explore.branches`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import ClassVar
 

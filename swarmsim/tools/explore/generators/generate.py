@@ -10,8 +10,6 @@ Generated services are added to a scenario's own as `extra1`, `extra2` and so on
 0.1 s unless the file sets a latency, so that more is in flight when a fault begins.
 """
 
-from __future__ import annotations
-
 import re
 from math import ceil
 

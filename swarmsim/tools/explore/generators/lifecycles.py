@@ -6,8 +6,6 @@ the service's original definition. To drop a constraint, port or network, an exe
 Endless restarts would make a day-long outage too slow to simulate, so no task here keeps failing forever.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from math import inf
 

@@ -7,8 +7,6 @@ then, and sometimes there is none. Requests are counted, not simulated, so a hig
 Some scenarios also scale one of the user's services to zero for a while, which an autoscaler must cope with.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from random import Random
 

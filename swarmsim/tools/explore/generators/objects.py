@@ -3,8 +3,6 @@
 These objects are created, changed and removed. Operators also send invalid updates, which the managers must refuse.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any, ClassVar
 

@@ -4,8 +4,6 @@ The operators repeat a few kinds of command, often on the same node. Using only 
 scenario finds bugs that need the same two or three in a row.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from math import inf
 from typing import Any, ClassVar

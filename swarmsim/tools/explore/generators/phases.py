@@ -5,8 +5,6 @@ elected, and the fault heals. The next fault often starts before that. Each phas
 trips to a few elections. Many entries are triggered by an event, because protocols fail between two messages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, ClassVar
 

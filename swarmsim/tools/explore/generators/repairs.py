@@ -14,8 +14,6 @@ A service that is impossible as the user defined it stays so, and only verbs in 
 `--compare`, nothing is repaired.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field, replace
 from functools import reduce

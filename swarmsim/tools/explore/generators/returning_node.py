@@ -4,8 +4,6 @@ The node either leaves and joins again, or has its role changed while it is down
 is the other nodes' view of it.
 """
 
-from __future__ import annotations
-
 from swarmsim.scenario.language.selectors import NODE_OF_EVENT
 from ..budget import ONE_OF_MANAGERS, ONE_OF_WORKERS
 from .outage import ELECTION_TIME, FINAL_WAIT, OutageGenerator

@@ -3,8 +3,6 @@
 Random services of this kind are added to the setup. They are then updated and scaled while the nodes change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import reduce

@@ -5,8 +5,6 @@ In each round, every service gets its next commands within a few seconds, so tha
 exercises.
 """
 
-from __future__ import annotations
-
 from itertools import zip_longest
 
 from .exercises import ExerciseGenerator, Steps

@@ -1,7 +1,5 @@
 """Generates timelines like a script that never waits: commands and short faults, all within seconds."""
 
-from __future__ import annotations
-
 from .outage import MAX_COMMANDS, OutageGenerator
 from .sequence import Preview
 from .setup import Verb, YamlDict

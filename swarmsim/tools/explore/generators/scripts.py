@@ -5,8 +5,6 @@ The command first runs without faults. That run shows which writes it sends, and
 Each seed adds one to three faults of 3 to 40 s. The timeline and the expectations of the file stay.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from random import Random

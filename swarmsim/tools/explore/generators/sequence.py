@@ -3,8 +3,6 @@
 To pick a trigger, the generator runs the timeline so far (a *preview*) and chooses one of the events that occurred.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import ClassVar
 

@@ -5,8 +5,6 @@ allows far more events in the same time, even between two messages (see `phases`
 The *probe* is the last timeline entry, which checks that the cluster still works.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from random import Random

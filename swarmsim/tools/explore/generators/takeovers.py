@@ -4,8 +4,6 @@ Most of Raft's rules matter only in the few round trips around a leader change, 
 round has a leader change, and both the old and the new leader get requests in the middle of it.
 """
 
-from __future__ import annotations
-
 from ..budget import VERB_CLASSES
 from .phases import PhaseGenerator
 from .setup import YamlDict

@@ -4,8 +4,6 @@ Such a fault matters only when tasks are replaced, so it begins shortly before a
 its own, which leaves the rest of the scenario as it would be without it.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from swarmsim.analysis.invariants.last_pause import PROBE

@@ -7,8 +7,6 @@ In a command line, `*` matches any text, and the first match counts. The command
 service update --label-add x-sim.cpu=0.9 web` changes the load of running containers.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 import struct

@@ -3,8 +3,6 @@
 A container without a service was created by `docker run`. Such containers are kept outside the simulation.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from contextlib import suppress

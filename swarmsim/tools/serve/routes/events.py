@@ -1,7 +1,5 @@
 """The route for `docker events`, which filters and streams the events that `event_log.py` records."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import AsyncGenerator

@@ -3,8 +3,6 @@
 All images are as old as the server. Inspecting finds every image of the registry, until `docker rmi` removes it.
 """
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from fnmatch import fnmatchcase

@@ -3,8 +3,6 @@
 No program really runs, so a log has one line for each start, health change and exit of a container.
 """
 
-from __future__ import annotations
-
 from collections.abc import AsyncGenerator, Callable, Iterable
 from datetime import UTC, datetime
 from urllib.parse import quote_plus

@@ -1,7 +1,5 @@
 """Routes that list and inspect networks (moby api/server/router/network, daemon/network.go)."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from ipaddress import ip_interface, ip_network
 from typing import Any

@@ -1,7 +1,5 @@
 """Routes that list and inspect the swarm's objects (moby daemon/cluster/filters.go)."""
 
-from __future__ import annotations
-
 from enum import IntEnum
 from functools import partial
 from typing import Any

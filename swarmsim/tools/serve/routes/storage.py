@@ -1,7 +1,5 @@
 """Routes for a host's local volumes and disk usage (moby volume/service, daemon/disk_usage.go)."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Routes that describe the daemon itself, and routes that reject operations that are not simulated."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 from uuid import UUID

@@ -10,8 +10,6 @@ update`, client 29 ignores both, and sends `--image` without looking up its dige
 tasks of a service that had a digest.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from bisect import bisect_right

@@ -1,7 +1,5 @@
 """Subnets, virtual IPs and tasks' addresses (SwarmKit manager/allocator; libnetwork cnmallocator)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The trace explains why a task stays NEW. SwarmKit only logs the reason, and `docker service ps` shows nothing."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.trace.events import TaskNotAllocated

@@ -1,7 +1,5 @@
 """Random histories of creations, updates and removals never allocate an address or port twice and never leak one."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import hypothesis.strategies as st

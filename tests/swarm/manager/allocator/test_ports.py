@@ -1,7 +1,5 @@
 """Published ports of the routing mesh (SwarmKit manager/allocator/portallocator.go)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

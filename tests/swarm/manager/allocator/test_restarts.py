@@ -1,7 +1,5 @@
 """A new leader's allocator restores its predecessor's allocations (SwarmKit manager/allocator `doNetworkInit`)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Runs the allocator on a fake manager. Restarting the allocator simulates a change of leader."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The root CA that a cluster update asks for (SwarmKit manager/controlapi/ca_rotation.go)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

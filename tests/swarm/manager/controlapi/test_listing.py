@@ -1,7 +1,5 @@
 """Lists with their filters, and single objects (SwarmKit manager/controlapi `ListX`, `GetX`)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

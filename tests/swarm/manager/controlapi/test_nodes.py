@@ -1,7 +1,5 @@
 """Nodes over the control API (SwarmKit manager/controlapi/node.go)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

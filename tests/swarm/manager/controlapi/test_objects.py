@@ -1,7 +1,5 @@
 """Networks, secrets, configs and the cluster over the control API (SwarmKit manager/controlapi)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Forwarding calls to the leader (SwarmKit protobuf/plugin/raftproxy, manager/state/raft/raft.go `LeaderConn`)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A service from creation to removal in a whole cluster: the five stages, and the writes that each one proposes."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from itertools import groupby, pairwise
 from typing import Any

@@ -1,7 +1,5 @@
 """Validation of service specs, with the exact error messages (SwarmKit manager/controlapi/service.go, common.go)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

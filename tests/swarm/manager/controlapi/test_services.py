@@ -1,7 +1,5 @@
 """Services over the control API (SwarmKit manager/controlapi/service.go)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Cluster volumes over the control API (SwarmKit manager/controlapi/volume.go)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

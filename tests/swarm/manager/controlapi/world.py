@@ -1,7 +1,5 @@
 """A leader's control API over a fake manager, and a client."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

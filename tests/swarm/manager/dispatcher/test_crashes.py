@@ -1,7 +1,5 @@
 """Crashes of a leader and of a worker, in a whole cluster (the real machines over the simulated network)."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Any
 

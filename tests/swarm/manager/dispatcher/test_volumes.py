@@ -1,7 +1,5 @@
 """Cluster volumes and secret drivers in a node's assignments (SwarmKit assignments.go, drivers/secrets.go)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

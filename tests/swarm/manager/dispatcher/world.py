@@ -1,7 +1,5 @@
 """Runs the dispatcher on a fake manager. The tests send the agents' requests themselves."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.api.messages import (

@@ -1,7 +1,5 @@
 """The exact limits of eviction and deletion (SwarmKit's constraintenforcer, volumeenforcer and taskreaper)."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.api.specs import (

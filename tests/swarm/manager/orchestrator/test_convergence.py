@@ -5,8 +5,6 @@ them, and change the leader, with commits that take time. They avoid SwarmKit's 
 policies that give up and no updates that pause.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A user's orchestrator on a fake leader: its commands, its outbox and `move` (docs/components.md)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Whether a task is replaced and when its replacement is released (SwarmKit's restart.go and taskinit/init.go)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

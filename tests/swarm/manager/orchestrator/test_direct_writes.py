@@ -1,7 +1,5 @@
 """A spec that a user's orchestrator writes with `tx.update` goes through the control API (docs/components.md)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

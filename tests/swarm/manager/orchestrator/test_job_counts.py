@@ -1,7 +1,5 @@
 """Which tasks a job counts, restarts and stops (SwarmKit's jobs/replicated and jobs/global, reconciler.go)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

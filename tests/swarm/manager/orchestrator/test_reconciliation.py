@@ -1,7 +1,5 @@
 """Reconciliation around deleted objects, and its order (SwarmKit's global.go, replicated/{services,tasks}.go)."""
 
-from __future__ import annotations
-
 import pytest
 
 from swarmsim.api.objects import Endpoint, Service, Task

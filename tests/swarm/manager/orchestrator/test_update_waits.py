@@ -1,7 +1,5 @@
 """What a rolling update waits for, and what ends each wait (SwarmKit's update/updater.go, docs/components.md)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

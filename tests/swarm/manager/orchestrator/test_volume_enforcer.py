@@ -1,7 +1,5 @@
 """The volume enforcer rejects tasks that use a drained cluster volume (SwarmKit volumeenforcer)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """A fake leader for orchestrator tests, with one-line object builders and fake agents that need no simulator."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """SwarmKit's wrapper around Raft: a group of managers that stop and start (manager/state/raft/raft_test.go)."""
 
-from __future__ import annotations
-
 import pytest
 
 import swarmsim

@@ -1,7 +1,5 @@
 """The log's encryption key is created once, kept with the certificate and deleted on demotion (deks.go)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A connection is reset long after its peer has restarted, when the managers are skipping heartbeats again."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import swarmsim

@@ -1,7 +1,5 @@
 """The settings `start: empty` and `membership: appended`, with which servers follow the Raft paper."""
 
-from __future__ import annotations
-
 from random import Random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The order of the steps in the Ready loop (raft.go `Run`)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.api.messages import CreateService

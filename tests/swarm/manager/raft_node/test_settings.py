@@ -1,7 +1,5 @@
 """Snapshot settings come from the cluster object, and ticks from the manager (raft.go `getCurrentRaftConfig`)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Sending a snapshot to a member that is behind (transport/peer.go `sendProcessMessage`)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

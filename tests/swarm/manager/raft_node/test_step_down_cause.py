@@ -1,7 +1,5 @@
 """A leader steps down because of the entry that took its majority, whatever happened before or afterwards."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

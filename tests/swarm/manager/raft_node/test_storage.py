@@ -1,7 +1,5 @@
 """The records that a member writes to its disk, and their recovery at startup (`manager.raft_node.storage`)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

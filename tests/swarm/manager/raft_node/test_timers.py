@@ -1,7 +1,5 @@
 """The steps that change a server's election timer: `set_timer` and `campaign`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """A leader transfers its leadership if a transaction keeps its store locked (memory.go `Wedged`, raft.go `Run`)."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 from swarmsim.swarm.raft.messages import NONE

@@ -1,7 +1,5 @@
 """Helpers that build a cluster of managers on simulated hosts, stop and start them, and inspect their Raft state."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from swarmsim.api.messages import CreateService

@@ -1,7 +1,5 @@
 """A fake leader with a scheduler, and one-line builders for nodes, services and tasks."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from typing import Any

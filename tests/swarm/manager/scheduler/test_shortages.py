@@ -1,7 +1,5 @@
 """The resources that keep a pending task from the nodes that otherwise suit it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Compares the scheduler with its twin, a slow reference implementation, on random clusters that change over time."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 from typing import Any

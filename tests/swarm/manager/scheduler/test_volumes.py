@@ -1,7 +1,5 @@
 """Cluster (CSI) volumes in the scheduler (SwarmKit manager/scheduler/volumes.go, topology.go)."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

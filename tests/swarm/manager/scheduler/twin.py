@@ -4,8 +4,6 @@ It follows scheduler.go, nodeset.go, decision_tree.go and filter.go, line by lin
 numbers from a copy of the scheduler's stream in the same order, so the two must agree exactly.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator
 from random import Random
