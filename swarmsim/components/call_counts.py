@@ -87,7 +87,7 @@ def _call_count(cls: type, name: str) -> int:
         return NOT_COUNTED
     if not hasattr(function, "swarmsim_calls"):
         original = None if issubclass(cls, Invariant) else getattr(base_of(cls), name, None)
-        declared = get_annotations(original, format=Format.STRING) if inspect.isroutine(original) else {}
+        declared = get_annotations(original, format=Format.STRING) if callable(original) else {}
         returns = declared.get("return", "None")
         function = _wrap_with_counter(Hook(function, name, returns), is_hook=original is not None)
         setattr(owner, name, type(attribute)(function) if is_decorated else function)
