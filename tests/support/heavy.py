@@ -15,9 +15,24 @@ import pytest
 #: The CPU seconds and the ID of each test that took more than `MAX_SECONDS`.
 TIMES = Path(__file__).parents[1] / "cpu_times.tsv"
 MAX_SECONDS = 0.5
+_SCRIPTS, _WEB = "tests/tools/scripts", "tests/analysis/web"
 #: The start of the ID of each test that CI runs however long it takes, with the reason.
 KEPT_IN_CI = {
     "tests/smoke/": "the main path of every command",
+    "tests/project/": "the guards of the project, and the wheel",
+    "tests/laws/": "a sample of each law",
+    "tests/tools/explore/test_planted.py": "the checks find the bugs that are planted in the model",
+    "tests/tools/play/test_link_markers.py": "no link has a secret",
+    "tests/cli/commands/test_earlier_reports.py": "stored files open",
+    "tests/analysis/report/test_documentation.py": "the manual's examples work",
+    f"{_SCRIPTS}/test_end_state.py::test_a_reported_failure_that_leaves_a_node_drained_fails": "the docker CLI",
+    f"{_SCRIPTS}/test_controllers.py::test_expectations_judge_a_controller_whatever_its_exit_code": "a controller",
+    f"{_SCRIPTS}/test_program_crash_points.py::test_a_script_is_interrupted_in_each_way_and_run_again": "crash points",
+    "tests/lab/test_grading.py::test_gradescope_gets_a_score_and_an_explanation_for_any_submission": "grading",
+    "tests/runner/batch/test_dask_pool.py::test_a_report_matches_a_local_run[plan ": "Dask",
+    f"{_WEB}/test_use.py::test_page_can_be_used_with_only_the_keyboard": "the report in a browser",
+    f"{_WEB}/test_playground.py::test_share_shows_the_text_of_the_link_first_and_it_has_no_values[learn]": "a link",
+    f"{_WEB}/test_learn.py::test_a_lesson_can_be_played_and_only_a_solution_passes[01-": "a lesson",
 }
 
 
