@@ -1,12 +1,15 @@
 """A user's component is held responsible for what it does, and for nothing else."""
 
 from dataclasses import replace
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
 import swarmsim
-from swarmsim.analysis.checks.outcome import Outcome
+from swarmsim.analysis.checks.outcome import Finding, Outcome
+from swarmsim.analysis.judging.attribution import attribute_findings
+from swarmsim.analysis.judging.evidence import RUNS, Counts
 from swarmsim.analysis.report.page import full_lines
 from swarmsim.api.states import Availability
 from swarmsim.components import Dispatcher, Node, Orchestrator, Placement, RestartSupervisor, TaskState, Updater
@@ -244,6 +247,27 @@ def test_a_choice_of_node_that_meets_a_limitation_is_not_blamed() -> None:
 
     assert swarmsim.run(scenario).outcome is Outcome.RECOVERED
     assert swarmsim.run(scenario, components=[OnTheWorker]).judgement.name == "job-waits-for-node"
+
+
+@pytest.mark.parametrize(
+    ("component", "limitation", "outcome"),
+    [
+        (Never, "attempts-used-up", Outcome.VIOLATION),
+        (Never, "update-paused", Outcome.LIMITATION),
+        (NextDay, "attempts-used-up", Outcome.LIMITATION),
+    ],
+)
+def test_a_refusal_to_restart_can_cause_a_limitation_other_than_a_paused_update_but_a_delay_cannot(
+    component: type, limitation: str, outcome: Outcome
+) -> None:
+    """The similar runs are given: the limitation occurs in all with the component, and in none without it."""
+    result = run([component], KILL, duration="200s")
+    evidence: Any = SimpleNamespace(is_caused_by_component=lambda _: True, counts=lambda _: Counts(RUNS, 0))
+    finding = Finding(result.judgement.findings[0].problem, Outcome.LIMITATION, limitation)
+
+    [attributed] = attribute_findings([finding], result, evidence)
+
+    assert attributed.outcome is outcome
 
 
 def test_an_updater_chooses_the_order_and_the_delays() -> None:

@@ -3,7 +3,7 @@
 import pytest
 
 import swarmsim
-from swarmsim.components import RawNode
+from swarmsim.components import BinPack, RawNode
 
 
 class VotesForAnyLog(RawNode):
@@ -28,3 +28,13 @@ def test_a_waiver_of_raft_safety_changes_neither_the_verdict_nor_the_outcome() -
 
     assert (result.state, result.outcome.value) == ("FAIL", "violation")
     assert result.judgement.disabled == ()
+
+
+def test_a_waiver_does_not_pass_a_run_that_was_stopped_before_an_entry() -> None:
+    component = type("Waives", (BinPack,), {"waives": ("entry-not-fired",)})
+    data = {"cluster": {"managers": 1}, "services": {"web": {"image": "web:1"}}, "checks": "invariants"}
+    scenario = swarmsim.Scenario(**data, stop_at="10s", timeline=[{"at": "20s", "kill": "web.1"}])
+
+    result = swarmsim.run(scenario, components=[component])
+
+    assert (result.state, result.judgement.name) == ("UNKNOWN", "stopped-early")

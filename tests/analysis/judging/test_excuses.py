@@ -9,10 +9,13 @@ from swarmsim.analysis.checks import FAIL, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.analysis.judging.crash_point import OTHER_TIMELINE, explain_differences, with_caveats
+from swarmsim.analysis.judging.end_state import PROGRAM
+from swarmsim.analysis.judging.program_expectations import excused_expectations
 from swarmsim.analysis.judging.same_end import UNSETTLED, same_end_verdict
 from swarmsim.api.states import UpdateState
 from swarmsim.components import BinPack
 from swarmsim.runner.result import Result
+from tests.analysis.checks.story import us
 from tests.analysis.judging.story import Commits, Switch, at
 
 USERS = (Outcome.VIOLATION, "stuck")
@@ -207,3 +210,22 @@ def test_a_verdict_passes_with_a_caveat_only_if_all_of_it_has_a_reason(
     [result] = with_caveats([verdict], run)
 
     assert (result.state, result.caveat_kind) == (PASS if caveat else verdict.state, caveat)
+
+
+@pytest.mark.parametrize(
+    ("timing", "interrupted_at", "written_at", "caveats"),
+    [
+        pytest.param({"from": "10s"}, us(20), 40, ["program-is-late"], id="late"),
+        pytest.param({"from": "10s"}, us(20), 25, [], id="has written"),
+        pytest.param({"from": "10s"}, None, 40, [], id="undisturbed"),
+        pytest.param({"after": "10s", "within": "20s"}, us(20), 40, [], id="deadline"),
+    ],
+)
+def test_a_condition_without_a_deadline_may_break_before_the_interrupted_program_writes_again(
+    timing: dict[str, str], interrupted_at: int | None, written_at: int, caveats: list[str]
+) -> None:
+    run = at(written_at).service(by=PROGRAM, replicas=2).result()
+    run.scenario = run.scenario.but(timeline=[], components=[], expect=[{"service": "web", "running": 1, **timing}])
+    run.standard_verdicts = [Verdict(run.scenario.expect[0].text, FAIL, "", at=us(30))]
+
+    assert [verdict.caveat_kind for verdict in excused_expectations(run, (), interrupted_at)] == caveats

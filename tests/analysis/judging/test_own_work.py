@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from swarmsim.analysis.checks.outcome import Finding
+from swarmsim.analysis.checks.outcome import DIFFERS, EXPECTED, WORSE, Finding
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.analysis.judging.attribution import attribute_findings
 from swarmsim.analysis.judging.evidence import RUNS, Counts
@@ -66,3 +66,15 @@ def test_any_other_problem_that_swarmkit_has_too_clears_the_component(keys: dict
 def test_similar_runs_are_no_evidence_at_a_crash_point() -> None:
     assert attributed(unmodified=0).component.endswith("Switch")
     assert attributed(unmodified=0, has_point=True).evidence == ""
+
+
+@pytest.mark.parametrize("name", ["stuck", EXPECTED, WORSE, DIFFERS])
+def test_similar_runs_are_not_counted_for_an_expected_violation_or_a_comparison_with_swarmkit(name: str) -> None:
+    run = Commits().service(replicas=2).result()
+    run.scenario = run.scenario.copy_with(timeline=[])
+    counts = Counts(RUNS, 0)
+    evidence: Any = SimpleNamespace(counts=lambda finding: counts)
+
+    [finding] = attribute_findings([Finding.violation(Violation("stuck", ""))._replace(name=name)], run, evidence)
+
+    assert finding.problem.evidence == (counts.text if name == "stuck" else "")

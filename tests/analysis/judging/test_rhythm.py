@@ -14,10 +14,10 @@ from swarmsim.trace.events import ContainerExited, ContainerStarted
 from tests.analysis.checks.story import us
 from tests.analysis.judging.story import Commits
 
-Scales = list[tuple[int, str, int]]
+Scales = list[tuple[float, str, int]]
 
 
-def toggles(times: Iterable[int], service: str = "web") -> Scales:
+def toggles(times: Iterable[float], service: str = "web") -> Scales:
     return [(time, service, 2 + number % 2) for number, time in enumerate(times)]
 
 
@@ -56,6 +56,12 @@ def caveat_of(run: Result, undisturbed: Scales) -> str:
 )
 def test_only_a_controller_that_keeps_its_rhythm_has_no_caveat(scales: Scales, caveat: str) -> None:
     assert caveat_of(run_of(scales), USUAL) == caveat
+
+
+@pytest.mark.parametrize(("last", "caveat"), [(195, ""), (195.1, UNSETTLED)])
+def test_an_interval_may_be_longer_by_a_quarter(last: float, caveat: str) -> None:
+    """Undisturbed, each of the two values is written every 20 s. The last one was written before at 170 s."""
+    assert caveat_of(run_of(toggles([*range(10, 190, 10), last])), USUAL) == caveat
 
 
 @pytest.mark.parametrize("scales", [GROWING, USUAL[:14], [*USUAL, (155, "side", 2)]])

@@ -3,6 +3,8 @@
 import pytest
 
 from swarmsim.analysis.checks import FAIL, PASS
+from swarmsim.analysis.judging.end_state import PROGRAM, Program
+from swarmsim.analysis.judging.generated_text import WILDCARD
 from swarmsim.analysis.judging.same_end import (
     ANY_NODE,
     UNSETTLED,
@@ -14,6 +16,7 @@ from swarmsim.analysis.judging.same_end import (
     written_by_components,
 )
 from swarmsim.api.states import Availability, UpdateState
+from swarmsim.runner.result import Result
 from tests.analysis.checks.story import S, us
 from tests.analysis.judging.story import Commits, Switch, at
 
@@ -165,3 +168,57 @@ def test_the_name_of_a_write_does_not_depend_on_earlier_writes_of_other_values()
     names = {[*Undisturbed.of(story.result()).commits][-1] for story in stories}
 
     assert names == {"own update of service web (labels.step=done)"}
+
+
+def restarting(times: int) -> Commits:
+    story = Commits()
+    for number in range(times):
+        story.at(5 + number).service(env=f"STARTED={WILDCARD}{number}")
+    return story.service(env="STARTED=done")
+
+
+@pytest.mark.parametrize(("times", "state"), [(1, PASS), (2, PASS), (3, FAIL)])
+def test_a_restart_may_be_repeated_once(times: int, state: str) -> None:
+    assert same_end_verdict(restarting(times).compared_with(restarting(1))).state is state
+
+
+def scaled_by_program(*times: int) -> Commits:
+    story = Commits()
+    for replicas, time in enumerate(times, 2):
+        story.at(time).service(by=PROGRAM, replicas=replicas)
+    return story
+
+
+def interrupted_program(ours: Commits, theirs: Commits, effect: str = "kill", disturbed_read: str = "") -> Result:
+    """Return the run of a program whose crash point is its write at 5 s."""
+    run, undisturbed = ours.result(), theirs.result()
+    undisturbed.program = Program()
+    run.known_undisturbed = Undisturbed.of(undisturbed)
+    [write] = (commit.name for commit in run.undisturbed.commits.values() if commit.at == us(5))
+    point = {"effect": effect, "after_write": write}
+    run.scenario = run.scenario.but(timeline=[], components=[], command={"crash_point": point})
+    run.program = Program(interrupted_after=us(5), disturbed_read=disturbed_read)
+    return run
+
+
+@pytest.mark.parametrize(("effect", "state"), [("kill", FAIL), ("lose_answer", FAIL), ("kill_task", PASS)])
+def test_the_end_of_a_program_is_compared_unless_a_task_was_killed(effect: str, state: str) -> None:
+    run = interrupted_program(scaled_by_program(5), scaled_by_program(5, 6), effect)
+
+    assert same_end_verdict(run).state is state
+
+
+@pytest.mark.parametrize(("lost", "state"), [((60, 70), PASS), ((60, 70, 80), FAIL)])
+def test_a_program_that_leaves_out_three_rounds_has_given_up_its_work(lost: tuple[int, ...], state: str) -> None:
+    run = interrupted_program(scaled_by_program(5), scaled_by_program(5, *lost))
+
+    assert same_end_verdict(run).state is state
+
+
+@pytest.mark.parametrize(("effect", "read"), [("conflict", ""), ("fail_read", "A read failed.")])
+def test_a_write_that_is_lost_after_a_failed_read_is_named_because_it_was_never_sent(effect: str, read: str) -> None:
+    run = interrupted_program(Commits(), scaled_by_program(5), effect, read)
+
+    _, sentence, *_ = same_end_verdict(run).explanation.sentences
+
+    assert ("scaled web to 2" in sentence) == bool(read)
