@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from swarmsim.advice.findings.protections import PROTECTIONS
 from swarmsim.advice.survive import baseline
-from tests.advice.plan.conftest import write
+from tests.advice.plan.conftest import PlanChange, write
 from tests.advice.survive.conftest import findings_of
 from tests.support.command import Command
 
@@ -145,6 +145,22 @@ def test_the_delay_protects_even_a_single_replica(command: Command) -> None:
     delay = "deploy.update_config.delay"
 
     assert planned(command, {"app": having(WEB, {delay: "20s"})}, {"app": WEB}) == (0, {delay: "warning"})
+
+
+def test_only_a_lost_setting_that_causes_downtime_states_it(plan: PlanChange) -> None:
+    old = having(WEB, {ORDER: "start-first", "deploy.update_config.failure_action": "rollback"})
+
+    findings = plan({"app": old}, {"app": WEB | {"image": "nginx:1.28"}}).data["findings"]
+
+    details = [json.dumps(each["details"]) for each in findings if each["rule"] == "protection-lost"]
+    assert sorted((ORDER in text, "down for" in text) for text in details) == [(False, False), (True, True)]
+
+
+def test_an_error_about_the_data_of_another_service_hides_no_lost_constraint(command: Command) -> None:
+    files = having({"volumes": ["more:/data"], "image": "mongo:7"}, {CONSTRAINTS: VALUES[CONSTRAINTS][0]})
+    old, new = {"db": PINNED, "files": files}, {"db": DB, "files": files | {"volumes": ["nfs:/data"]}}
+
+    assert planned(command, old, new) == (1, {CONSTRAINTS: "error"})
 
 
 def test_a_service_can_accept_its_losses(command: Command) -> None:

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from swarmsim.advice.plan.old_containers import old_settings
-from .conftest import ONE_NODE, PlanChange, PlanFiles, Planned, write
+from .conftest import ONE_NODE, PlanChange, PlanFiles, Planned, on, write
 
 CHECK = {"test": ["CMD", "true"], "interval": "2s", "retries": 3}
 ROLLBACK = {"parallelism": 1, "monitor": "12s", "failure_action": "rollback"}
@@ -198,3 +198,35 @@ def test_the_new_files_fill_in_what_the_starting_point_lacks(fails: bool, is_rep
     own, new = dict.fromkeys(("listen", "shared"), "old"), dict.fromkeys(("start", "pull", "stop", "shared"), "new")
 
     assert old_settings(own, new, new_fails=fails, is_replaced=is_replaced) == expected | {"measured": {}}
+
+
+@pytest.mark.parametrize(
+    ("old_constraint", "level"), [("node.role == manager", "error"), ("node.role == worker", "warning")]
+)
+def test_a_global_service_without_a_node_is_an_error_only_if_it_had_one(
+    old_constraint: str, level: str, plan: PlanChange
+) -> None:
+    old, new = on(old_constraint, mode="global"), on("node.role != manager", mode="global")
+
+    findings = plan({"agent": old}, {"agent": new}).data["findings"]
+
+    assert [each["level"] for each in findings if each["rule"] == "no-start"] == [level]
+
+
+def test_a_task_that_lacks_only_made_up_nodes_is_a_warning_that_names_the_option(plan: PlanChange) -> None:
+    web = {"ports": [{"target": 80, "published": 80, "mode": "host"}]}
+    web |= on("node.role == manager", replicas=3, update_config={"order": "start-first"})
+
+    planned = plan({"web": web}, {"web": web | {"image": "web:2"}}, "--workers 0")
+
+    [stuck] = (each for each in planned.data["findings"] if each["rule"] == "update-stuck")
+    assert stuck["level"] == "warning"
+    assert "--managers" in json.dumps(stuck["details"])
+
+
+def test_a_task_without_an_address_is_an_error_even_on_made_up_nodes(plan: PlanChange) -> None:
+    web, networks = {"networks": ["small"]}, {"small": {"ipam": {"config": [{"subnet": "10.9.0.0/29"}]}}}
+
+    planned = plan({"web": web}, {"web": web | on(replicas=5)}, "--managers 1", networks=networks)
+
+    assert "update-stuck" in planned.rules("error")

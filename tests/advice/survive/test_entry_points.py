@@ -212,6 +212,25 @@ def test_a_host_port_that_moves_is_a_warning(mode: str, deploy: dict[str, str], 
     assert out.code == 0
 
 
+@pytest.mark.usefixtures("without_fixes")
+def test_the_port_that_moves_is_the_one_with_a_published_number(survive: Survive) -> None:
+    ports = [{"target": 9000, "mode": "host"}, {"target": 443, "published": 443, "mode": "host"}]
+
+    out = survive({"edge": {"ports": ports, "x-sim": {"starts_on": "w1"}}}, "--managers 1 --workers 1 --failure off:w1")
+
+    assert out.findings["port-moves", "edge"]["effect"] == "port 443 moves from w1 to m1"
+
+
+@pytest.mark.usefixtures("without_fixes")
+@pytest.mark.parametrize(("condition", "cause"), [("on-failure", "clean-exit"), ("none", "restart-policy")])
+def test_a_clean_exit_is_the_cause_only_under_on_failure(condition: str, cause: str, survive: Survive) -> None:
+    web = {"image": "nginx", "ports": ["80:80"], "deploy": {"restart_policy": {"condition": condition}}}
+
+    out = survive({"web": web}, "--managers 1 --workers 0 --failure clean-exit")
+
+    assert list(out.findings) == [(cause, "web")]
+
+
 @pytest.mark.parametrize(("keys", "is_written"), [({"image": "nginx"}, True), (CHECK, False), ({}, False)])
 def test_a_clean_exit_is_tried_under_on_failure(keys: dict[str, Any], is_written: bool, survive: Survive) -> None:
     """A program that may be meant to finish must not be restarted forever."""

@@ -18,6 +18,7 @@ from swarmsim.analysis.history import ServiceOutage
 from swarmsim.analysis.history.downtime import merge_close_outages
 from swarmsim.cli import app
 from swarmsim.errors import SwarmsimError
+from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.stack_file import load_stack_file
@@ -285,3 +286,14 @@ def test_only_an_error_of_the_first_deploy_is_a_deploy_error(second_port: str, i
 
     assert ("already in use" in deploy_error(result)) is is_refused
     assert bool(deploy_error(result)) is is_refused
+
+
+def test_replicas_that_went_down_with_one_zone_are_to_be_spread_by_its_label() -> None:
+    nodes = {name: {"labels": {"zone": zone}} for name, zone in {"m1": "b", "w1": "a", "w2": "a"}.items()}
+    web = {"image": "web:1", "ports": ["80:80"], "deploy": {"replicas": 2}, "x-sim": {"starts_on": ["w1", "w2"]}}
+    scenario = Scenario(cluster={"managers": 1, "workers": 2, "nodes": nodes}, services={"web": web})
+
+    trial = tried(scenario, "zone:zone=a")
+
+    assert trial.impacts["web"].down
+    assert [(problem.cause, problem.subject) for problem in trial.problems] == [(Cause.NOT_SPREAD, "zone")]

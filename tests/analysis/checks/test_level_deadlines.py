@@ -147,6 +147,8 @@ def test_a_wait_that_began_before_duration_must_allow_for_the_full_repair(durati
         ("service: web, running: 1, from: 5s, until: 10s", "UNKNOWN"),
         ("service: web, running: 1, from: 5s, until: 9s", "PASS"),
         ("service: web, running: 2", "FAIL"),
+        ("event: TaskNotPlaced, count: 0", "UNKNOWN"),
+        ("event: HostCrashed, count: 0", "PASS"),
         ("leader_changes: 0", "PASS"),
     ],
 )

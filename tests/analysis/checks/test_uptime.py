@@ -4,6 +4,7 @@ import pytest
 
 from swarmsim.analysis.history.uptime import format_uptime
 from swarmsim.errors import ScenarioError
+from tests.analysis.checks.web_story import outage, verdict_on
 from tests.scenario.test_rates import PINNED, Data, run, scenario
 
 CRASH = {"at": "10m", "crash": "w1", "for": "10m"}
@@ -61,6 +62,13 @@ def test_a_failure_names_the_allowance_and_the_longest_outage() -> None:
 @pytest.mark.parametrize(("limit", "state"), [("99%", "UNKNOWN"), ("99.9%", "FAIL")])
 def test_a_run_that_stops_early_can_only_fail(period: Data, limit: str, state: str) -> None:
     assert run(CRASH, expect=[{"service": "db", "uptime": limit, **period}], stop_at="1h").verdicts[0].state == state
+
+
+@pytest.mark.parametrize(("stop_at", "state"), [("30s", "PASS"), ("50s", "FAIL")])
+def test_stop_at_ends_the_period_of_a_run_with_rates_and_no_duration(stop_at: str, state: str) -> None:
+    rate = "{crash: workers, mtbf: 8h, mttr: 1h}"
+
+    assert verdict_on(outage(40, 45), "service: web, uptime: 99%", rate, stop_at=stop_at).state == state
 
 
 @pytest.mark.parametrize(

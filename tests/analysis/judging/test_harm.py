@@ -9,6 +9,7 @@ import pytest
 import yaml
 
 import swarmsim
+from swarmsim.analysis.history.writers import two_writers
 from swarmsim.analysis.report.page import report_lines
 from swarmsim.runner import run as runner
 from tests.support.command import Command
@@ -97,6 +98,10 @@ def test_a_waiver_accepts_all_harm_except_to_data_and_invariants_accept_all(case
 
     assert waived.passed == (kind not in ("started-without-data", "two-writers", "split-data"))
     assert not harm_of(swarmsim.run(swarmsim.Scenario(**keys, checks="invariants")))
+
+
+def test_invariants_accept_no_harm_if_all_checks_are_kept() -> None:
+    assert harm_of(run(job(), checks="all")) == [("too-few-completions", "migrate")]
 
 
 def test_a_missing_replica_is_stated_in_its_verdict_and_the_last_line_only() -> None:
@@ -202,6 +207,35 @@ def test_a_database_that_restarts_on_its_node_keeps_its_data() -> None:
     assert not result.starts_without_data
 
 
+@pytest.mark.parametrize("is_pinned", [False, True])
+def test_latest_is_the_newest_version_unless_the_file_pins_the_image(is_pinned: bool) -> None:
+    """PostgreSQL 18 refuses a mount at the data folder of earlier versions. The registry adds a digest to the tag."""
+    image = f"postgres:latest@sha256:{'a' * 64}" if is_pinned else "postgres:latest"
+
+    result = run({"db": DB | {"image": image}}, cluster={"managers": 1, "workers": 2, "digests": True})
+
+    assert all("@" in spec.image for spec in result.container_specs.values())
+    assert harm_of(result) == ([] if is_pinned else [("no-start", "db")])
+
+
+def test_a_stale_writer_behind_a_partition_is_no_harm() -> None:
+    nfs = {"driver_opts": {"type": "nfs", "device": ":/export", "o": "addr=10.0.0.9"}}
+
+    result = run({"db": DB}, {"at": "10s", "partition": "w1", "for": "40s"}, volumes={"data": nfs})
+
+    assert [overlap.names for overlap in two_writers(result.history, result.scenario.services)] == [("db.1", "db.1")]
+    assert harm_of(result) == []
+
+
+@pytest.mark.parametrize("replicas", [1, 2])
+def test_a_database_is_split_by_a_second_replica_and_not_by_an_earlier_duplicate(replicas: int) -> None:
+    partition = {"at": "10s", "partition": "w1", "for": "40s"}
+
+    result = run({"db": DB}, partition, {"at": "90s", "scale": "db", "replicas": replicas})
+
+    assert (("split-data", "db") in harm_of(result)) == (replicas == 2)
+
+
 def test_data_that_only_may_matter_is_no_harm() -> None:
     result = run({"app": {"image": "app:1", "volumes": ["/srv/app:/opt/x"], "x-sim": {"starts_on": "w1"}}}, CRASH)
 
@@ -275,6 +309,18 @@ def test_harm_that_rests_on_made_up_nodes_is_unknown(services: Keys, cause: str,
     accepting = {name: spec | {"x-sim": {"accept": cause}} for name, spec in services.items()}
     file.write_text(json.dumps({"services": accepting, "volumes": {"data": {}}}), encoding="utf-8")
     assert swarmsim.run(swarmsim.load(file)).passed
+
+
+@pytest.mark.parametrize(("volumes", "state"), [(DB["volumes"], "UNKNOWN"), ([], "FAIL")])
+def test_replicas_of_a_database_without_a_volume_are_split_on_any_nodes(
+    volumes: list[str], state: str, tmp_path: Path
+) -> None:
+    file, db = tmp_path / "stack.yml", {"image": "postgres:16", "volumes": volumes, "deploy": {"replicas": 2}}
+    file.write_text(json.dumps({"services": {"db": db}, "volumes": {"data": {}}}), encoding="utf-8")
+
+    verdict = swarmsim.run(swarmsim.load(file)).verdicts[-1]
+
+    assert (verdict.name, verdict.state) == ("harm", state)
 
 
 def test_a_limitation_is_a_caveat_and_so_fails_only_a_strict_run() -> None:
