@@ -236,6 +236,15 @@ def test_a_database_is_split_by_a_second_replica_and_not_by_an_earlier_duplicate
     assert (("split-data", "db") in harm_of(result)) == (replicas == 2)
 
 
+@pytest.mark.xfail(reason="a false PASS: the role is read from the file, and not from the stored spec")
+def test_a_service_that_an_update_turns_into_a_database_is_split_by_a_second_replica() -> None:
+    update = {"at": "10s", "update": "app", "image": "postgres:16"}
+
+    result = run({"app": {"image": "app:1"}}, update, {"at": "60s", "scale": "app", "replicas": 2})
+
+    assert ("split-data", "app") in harm_of(result)
+
+
 def test_data_that_only_may_matter_is_no_harm() -> None:
     result = run({"app": {"image": "app:1", "volumes": ["/srv/app:/opt/x"], "x-sim": {"starts_on": "w1"}}}, CRASH)
 
