@@ -7,6 +7,7 @@ An explanation describes the first time that the condition broke, but the longes
 limit above 0. Its "For 5.0 s" is a phase's share of the outage, which can be less than the time that the state lasted.
 """
 
+import re
 from collections.abc import Mapping, Sequence
 
 from swarmsim.text import count_of, milliseconds
@@ -70,7 +71,8 @@ def _explain(verdict: Verdict, history: History, explained: Mapping[str, Verdict
         headline, facts = ": ".join([verdict.explanation.headline, *reasons[:1]]), reasons[1:]
         brief = verdict.explanation.headline
         if reasons and verdict.state is not UNKNOWN:
-            brief = reasons[0].partition("; ")[0]  # what was seen, without its explanation or advice
+            # What was seen, without its explanation or advice. Docker's errors have semicolons within parentheses.
+            brief = re.split(r"; (?![^(]*\))", reasons[0], maxsplit=1)[0]
     if verdict.violations and not new:
         other = explained[verdict.violations[0].service]
         return Explanation(headline, (_refer_to(other),), points_to=other.name)

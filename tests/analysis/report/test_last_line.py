@@ -310,3 +310,12 @@ def test_no_last_line_reaches_200_characters_or_loses_words(is_long: bool, comma
             assert len(command("test generated.yaml --seeds 1 --jobs 1").out.splitlines()[-1]) < 200
 
     check()
+
+
+def test_a_brief_answer_keeps_the_schedulers_whole_error() -> None:
+    app = {"image": "app:1", "deploy": {"placement": {"constraints": ["node.hostname == w1"]}}}
+    keys = {"cluster": {"managers": 1, "workers": 2}, "timeline": [{"at": "10s", "drain": "w1"}]}
+
+    result = swarmsim.run(swarmsim.Scenario(services={"app": app}, **keys), gossip=False)
+
+    assert find_failures(result, is_brief=True)[0].explanation.brief.endswith("1 node not available for new tasks)")
