@@ -16,7 +16,7 @@ SERVICES = ("web", "db", "agent")
 
 
 def seeds(count: int) -> range:
-    """Return the seeds of a law's cases. `nightly.first` and `nightly.sample` move them on each night."""
+    """Return the seeds of a law's cases. `nightly.first` and `nightly.sample` move them in `make search`."""
     return range(count)
 
 

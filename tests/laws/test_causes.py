@@ -21,7 +21,7 @@ from .runbooks import Data
 CASES = runbooks.seeds(300)
 #: With this size, the cases in CI include `after`, `when`, `recover` and a runbook.
 SAMPLE_SIZE = 7
-#: The limit of 98% needs all the cases each night, and the other tests share its runs.
+#: The limit of 98% needs all the cases in every run, and the other tests share its runs.
 NUMBERS = nightly.sample(SAMPLE_SIZE, CASES, keep_whole=True)
 #: Further seeds are this far from the run's own, so that they are not among those with which the cause was tested.
 FURTHER_SEEDS = range(1001, 1006)
