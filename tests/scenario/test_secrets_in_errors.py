@@ -122,6 +122,7 @@ PLACES = [
     "services.web.depends_on.0", "services.web.env_file", "services.web.deploy.endpoint_mode",
     "services.web.deploy.resources.limits.memory", "services.web.x-sim.needs", "secrets.web.file", "stack",
     "cluster.managers", "cluster.nodes", "budget.only.0", "timeline.0", "timeline.0.crash", "expect.0.event",
+    "timeline.0.deploy.endpoint_mode",
 ]  # fmt: skip
 
 

@@ -21,6 +21,7 @@ from swarmsim.api import messages as m
 from swarmsim.api.objects import Service
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.errors import ApiError, ClientError
+from swarmsim.text import describe_value
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import CLIENT_ACTIONS
 from swarmsim.world.sim import rng
@@ -44,7 +45,8 @@ def parse_files(value: Any) -> list[str]:
     """Validate a stack file name, or a list of files to merge."""
     names = value if isinstance(value, list | tuple) else [value]
     if not names or not all(isinstance(file, str) and file for file in names):
-        raise ValueError(f"`{value}` is not a valid stack file name; write shop.yml, or [shop.yml, shop.override.yml]")
+        forms = "shop.yml, or [shop.yml, shop.override.yml]"
+        raise ValueError(f"{describe_value(value)} is not a valid stack file name; write {forms}")
     return list(names)
 
 
