@@ -1,6 +1,7 @@
 """The stand-ins for `sleep`, `timeout`, `date` and bash's clocks, compared with the originals on generated input."""
 
 import os
+import re
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator
@@ -113,8 +114,8 @@ WAITING = [["sleep", "20"], ["sh", "-c", "trap 'exit 7' TERM INT HUP; sleep 20 >
 
 
 def comparable(outcome: Outcome) -> Outcome:
-    # glibc's `posix_spawn` leaves its two internal signals ignored.
-    return outcome._replace(output=outcome.output.replace("SigIgn:\t000000018", "SigIgn:\t000000000"))
+    # glibc's `posix_spawn` leaves its two internal signals ignored, and `make` may have passed on one of them.
+    return outcome._replace(output=re.sub("(SigIgn:\t0000000)[01][08]", r"\g<1>00", outcome.output))
 
 
 @pytest.mark.parametrize("count", COUNTS)
