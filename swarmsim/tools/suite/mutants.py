@@ -67,6 +67,14 @@ class TimesOutEarly(RawNode):
         return False
 
 
+class StepsDownEarly(RawNode):
+    """A leader that checks its quorum four times as often as it should."""
+
+    def _tick_leader(self) -> None:
+        self.election_elapsed += 3
+        super()._tick_leader()
+
+
 def _override_services(changes: Mapping[str, Any], scenario: Scenario) -> Scenario | None:
     """Apply `changes` to all services that a scenario can override: its own, and those of its first stack."""
     inline = scenario.data.get("services") or {}
@@ -204,6 +212,7 @@ MUTANTS: dict[str, Mutant] = {
     "agents cannot connect": partial(_with_component, RefusesAgents),
     "heartbeats are ignored": partial(_with_component, IgnoresHeartbeats),
     "needless elections": partial(_with_component, TimesOutEarly),
+    "leaders step down early": partial(_with_component, StepsDownEarly),
     **{
         f"without {rule}": partial(_without, rule)
         for rule in ("restart-delay", "stop-before-start", "max-attempts", "dirty-slots", "history-limit")
