@@ -23,6 +23,7 @@ from contextlib import suppress
 from typing import Any
 
 from swarmsim.analysis.checks import FAIL, UNKNOWN, Applications, Convergence, TimelineCheck
+from swarmsim.analysis.checks.verdict import COMMAND_VERDICT
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import CONNECTION_BROKEN, ApiError, SwarmsimError
 from swarmsim.scenario.language.resolved import TimelineEntry
@@ -34,7 +35,7 @@ from swarmsim.scenario.steps.daemon.rules import Daemon
 from swarmsim.text import format_seconds
 from swarmsim.trace.events import EntryNotFired, FaultStarted, ServiceChanged, StepAnswered
 from .live import Simulation
-from .result import COMMAND_VERDICT, Result
+from .result import Result
 
 SECOND: Micros = 1_000_000
 #: How long one action may wait: enough for an engine's start, the longest backoff between managers, and an election.

@@ -8,8 +8,8 @@ from math import isfinite
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.analysis.checks.warnings import CONDITION, FAULT, MEMORY, SCENARIO, UNTESTED, X_SIM, Unused, unread
+from swarmsim.analysis.judging.missed import find_missed, has_removed_a_route
 from swarmsim.analysis.report.memory_limits import overcommitted
-from swarmsim.api.grouping import group_pairs
 from swarmsim.api.values import Duration, Micros, is_number, plain_value, read_duration
 from swarmsim.components.invariant import Invariant
 from swarmsim.errors import SwarmsimError, import_pandas
@@ -24,7 +24,6 @@ from .comparison import compare_with_swarmkit
 from .description import may_end_without_routes
 from .gc_tuning import infrequent_gc
 from .invariant_setup import limits_of
-from .missed import find_missed, has_removed_a_route
 from .unused_names import unused_names
 from .unused_settings import unused_settings
 
@@ -55,8 +54,6 @@ MAX_SIM_EVENTS, MAX_TRACE_EVENTS = 300_000, 20_000
 MAX_REPETITIONS = 10
 #: The reason that is recorded when the `until` callback ends a run.
 ENDED_BY_CALLBACK = "enough was seen"
-#: The name of the verdict on a user's command.
-COMMAND_VERDICT = "command"
 
 
 class RunState(str):
@@ -102,6 +99,8 @@ class Result:
     #: with a caveat from `analysis/judging/program_expectations.py`.
     verdicts_at_stop: tuple[Verdict, ...] = ()
     is_in_doubt: bool = False  # the user's command did not run as it really would, so a FAIL of the swarm is UNKNOWN
+    #: The names of the verdicts that no other run has tested either. None stands for all.
+    still_untested: Container[str] | None = None
     tested_causes: dict[str, Cause] = field(default_factory=dict, init=False)  # empty before `find_causes`
 
     def __post_init__(self) -> None:
@@ -112,21 +111,24 @@ class Result:
 
         return describe_application(self, self.cluster.store_recorder.written_specs)
 
-    @cached_property
+    @property
     def unused(self) -> tuple[Unused, ...]:
         """All warnings, such as about settings without effect: `.kind`, `.subject`, `.reason`, `.line`, `.text`.
 
         `kind` is `fault`, `x-sim`, `name`, `command`, `set`, `method`, `file`, `repeated`, `no-wait`, `unit`, `memory`,
         `program`, or `scenario` for a warning about the file itself. JSON reports have them under the key `unused`.
         """
+        has_no_hit = any(verdict.name == "timeline" for verdict in self.untested)  # that its faults hit nothing
+        hidden = (*UNTESTED, FAULT) if has_no_hit else UNTESTED
+        return tuple({warning.subject: warning for warning in self._warnings if warning.kind not in hidden}.values())
+
+    @cached_property
+    def _warnings(self) -> list[Unused]:
         harmless = set(self.scenario.harmless_remarks)
         warnings = [Unused(SCENARIO, text, "") for text in self.scenario.warnings if text not in harmless]
         warnings += [Unused(MEMORY, text, "") for text in overcommitted(self.scenario, self.trace)]
         warnings += [*unused_settings(self.scenario, self.cluster), *self._without_effect]
-        warnings += unread(self.scenario.unread_files)
-        has_no_hit = any(verdict.name == "timeline" for verdict in self.untested)  # that its faults hit nothing
-        hidden = (*UNTESTED, FAULT) if has_no_hit else UNTESTED
-        return tuple({warning.subject: warning for warning in warnings if warning.kind not in hidden}.values())
+        return warnings + unread(self.scenario.unread_files)
 
     @cached_property
     def _without_effect(self) -> list[Unused]:
@@ -188,11 +190,11 @@ class Result:
         """Whether the check *strict* applies, because of `strict` or because the scenario has `strict: true`."""
         return self.strict or self.scenario.strict
 
-    @cached_property
+    @property
     def verdicts(self) -> list[Verdict]:
         """A verdict for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
         untested = {(verdict.name, verdict.line): verdict for verdict in self.untested}
-        verdicts = [untested.pop((verdict.name, verdict.line), verdict) for verdict in self._verdicts_if_tested]
+        verdicts = [untested.pop((verdict.name, verdict.line), verdict) for verdict in self.decided]
         return [*verdicts, *untested.values()]
 
     @property
@@ -200,40 +202,43 @@ class Result:
         """The verdicts that are FAIL or UNKNOWN."""
         return [verdict for verdict in self.verdicts if not verdict.passed]
 
-    @cached_property
+    @property
     def untested(self) -> list[Verdict]:
         """The verdicts that are UNKNOWN only because nothing has tested their subject."""
-        from .untested import untested_verdicts
+        if self.still_untested is None:
+            return self._untested_alone
+        return [v for v in self._untested_alone if v.name in self.still_untested] if self.still_untested else []
+
+    @cached_property
+    def _untested_alone(self) -> list[Verdict]:
+        from swarmsim.analysis.judging.untested import untested_verdicts
 
         if self.has_crash_point or self.early_violations or self.why_skipped:
             return []
-        verdicts, early = self._verdicts_if_tested, [item for item in self.unused_in_run if item.kind == CONDITION]
-        missed = find_missed(self.scenario, self.history, verdicts, early)
+        early = [item for item in self.unused_in_run if item.kind == CONDITION]
+        missed = find_missed(self.scenario, self.history, self.decided, early)
         idle = self.command_verdict if self.has_idle_controller else None
-        return list(untested_verdicts(self.scenario, verdicts, [*self._without_effect, *missed], idle))
+        return list(untested_verdicts(self.scenario, self.decided, [*self._without_effect, *missed], idle))
 
     def as_if_tested(self, still: Container[str] = ()) -> Result:
-        """Return a copy in which only the verdicts named in `still` are untested, as when other runs test the rest."""
-        untested = [verdict for verdict in self.untested if verdict.name in still] if still else []
-        _ = self._verdicts_if_tested  # judge the run before it is copied, and so only once
+        """Return the result to report if other runs have tested all verdicts but those named in `still`."""
+        _ = self.decided  # judge the run before it is copied, and so only once
         other = copy(self)
-        vars(other).pop("verdicts", None)
-        vars(other).pop("unused", None)
-        other.untested = untested
+        other.still_untested = still
         return other
 
     @cached_property
-    def _verdicts_if_tested(self) -> list[Verdict]:
-        if self.is_in_doubt:  # the doubt comes last, because some rules excuse an UNKNOWN but not a FAIL
-            return list(map(self._with_doubt, replace(self, is_in_doubt=False)._verdicts_if_tested))
-        if self.why_skipped:
-            from swarmsim.analysis.judging.verdicts import pinned_verdicts
+    def decided(self) -> list[Verdict]:
+        """The verdicts, whether or not the run has tested them."""
+        from swarmsim.analysis.judging.verdicts import decided_verdicts, with_doubt
 
-            return pinned_verdicts(self)
-        from swarmsim.analysis.judging.verdicts import final_verdicts
+        with infrequent_gc():  # the doubt comes last, because some rules excuse an UNKNOWN but not a FAIL
+            return with_doubt(self, decided_verdicts(replace(self, is_in_doubt=False) if self.is_in_doubt else self))
 
-        with infrequent_gc():
-            return final_verdicts(self)
+    @property
+    def objections(self) -> list[Verdict]:
+        """The verdicts that did not pass, apart from those that are only untested."""
+        return [verdict for verdict in self.decided if not verdict.passed]
 
     @cached_property
     def why_skipped(self) -> str:
@@ -244,56 +249,13 @@ class Result:
 
         return why_skipped(self.scenario)
 
-    def _with_doubt(self, verdict: Verdict) -> Verdict:
-        from swarmsim.analysis.checks.verdict import FAIL, UNKNOWN
-
-        if verdict.state is not FAIL or verdict is self.command_verdict:
-            return verdict
-        doubt = "the command did not run as it really would, which may explain this: "
-        explanation = verdict.explanation
-        if explanation is not None:
-            explanation = explanation._replace(headline=doubt + explanation.headline)
-        return replace(verdict, state=UNKNOWN, seen=doubt + verdict.seen, explanation=explanation)
-
-    def _command_verdicts(self) -> list[Verdict]:
-        from swarmsim.analysis.checks.verdict import UNKNOWN, Verdict
-
-        if self.command_verdict is not None:
-            return [self.command_verdict]
-        config = self.scenario.command
-        if config is None:
-            return []
-        has_untried_point = config.crash_point and not any(entry.live for entry in self.scenario.timeline)
-        if not (config.run or config.controller or has_untried_point):
-            return []
-        advice = f"was not run; to run it, add{script_suffix(config.run or ['COMMAND'])}"
-        return [Verdict(COMMAND_VERDICT, UNKNOWN, advice)]
-
     @cached_property
     def standard_verdicts(self) -> list[Verdict]:
         """The verdict of each check and expectation on its own, before invariants and excuses are considered."""
-        from swarmsim.analysis.checks import judge
+        from swarmsim.analysis.judging.verdicts import standard_verdicts
 
         with infrequent_gc():
-            observed, finished = [], []
-            if self.observer is not None:
-                observed = self.observer.verdicts()
-                finished = self.observer.finished_checks(self.trace)
-            checked = judge(self.scenario, self.trace, self.history, self.limits, finished)
-            if self.verdicts_at_stop:
-                earlier = group_pairs((verdict.name, verdict) for verdict in self.verdicts_at_stop)
-                checked = [earlier[new.name].pop(0) if earlier.get(new.name) else new for new in checked]
-            if self.early_violations:
-                from swarmsim.analysis.judging.verdicts import unless_still_open
-
-                checked = [unless_still_open(verdict, self) for verdict in checked]
-            elif self.has_crash_point:
-                from swarmsim.analysis.judging.same_end import same_end_verdict
-
-                checked.append(same_end_verdict(self))
-            if self.is_in_doubt:
-                checked = list(map(self._with_doubt, checked))
-            return [*checked, *observed, *self._command_verdicts()]
+            return standard_verdicts(self)
 
     @property
     def has_crash_point(self) -> bool:

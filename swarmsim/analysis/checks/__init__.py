@@ -157,6 +157,7 @@ def _verdicts(
     if convergence.own_bound is not None:
         convergence.time_each_service(history)
     check_verdicts = {name: check.verdict(end) for name, check in checks.items()}
+    check_verdicts[Convergence.name] = replace(check_verdicts[Convergence.name], expectation=convergence.expectation)
 
     verdicts = []
     expected_to_fail = set()
@@ -168,7 +169,7 @@ def _verdicts(
         elif e.subject == "violates":
             check = check_of(str(e.expected))
             assert check in check_verdicts, f"`{e.text}` names the unknown check {e.expected}"
-            verdicts.append(replace(_judge_violates(e, check_verdicts[check]), violates=str(e.expected)))
+            verdicts.append(replace(_judge_violates(e, check_verdicts[check]), violates=str(e.expected), expectation=e))
             if verdicts[-1].passed:
                 expected_to_fail.add(check)
         elif e.subject != "convergence":

@@ -114,12 +114,12 @@ def conclude(result: RunResult) -> Conclusion:
 
 def _stated_by(verdict: Verdict, result: RunResult) -> Iterator[tuple[Kind, str]]:
     """Yield each kind of impact that the verdict's sentence states, with its service."""
-    for e in (e for e in result.scenario.expect if e.text == verdict.name and e.subject in PROPERTIES):
+    if (e := verdict.expectation) and e.subject in PROPERTIES:
         if verdict.state is not UNKNOWN and (name := PROPERTIES[e.subject][e.property].states):
-            impact = Kind[name], e.target if e.subject == "service" else ""
+            impact = Kind[name], "".join(e.names) if e.subject == "service" else ""
             since = lasting_states(result.history).get(impact)
             has_seen_it = since is not None and verdict.state is FAIL and (verdict.at or 0) >= since
-            if has_seen_it or not (e.after or e.within or e.from_ or e.until or e.nodes or e.per):
+            if has_seen_it or (e.at_end and e.nodes is None and not e.per):
                 yield impact
     for first in () if verdict.passed else verdict.violations[:1]:
         if first.kind in _STATED_BY:
@@ -129,13 +129,11 @@ def _stated_by(verdict: Verdict, result: RunResult) -> Iterator[tuple[Kind, str]
 
 
 def expectations_of(result: RunResult) -> list[Verdict]:
-    texts = {expectation.text for expectation in result.scenario.expect}
-    return [verdict for verdict in result.verdicts if verdict.name in texts]
+    return [verdict for verdict in result.verdicts if verdict.expectation]
 
 
 def _without_waivers(result: RunResult) -> list[Verdict]:
-    waivers = {e.text for e in result.scenario.expect if e.waived}
-    return [verdict for verdict in expectations_of(result) if verdict.name not in waivers]
+    return [verdict for verdict in result.verdicts if verdict.expectation and not verdict.expectation.waived]
 
 
 def answering_pass(result: RunResult) -> Verdict | None:

@@ -13,7 +13,6 @@ from swarmsim.text import strip_error, with_short_digests
 from ..history import History
 from ..history.step_function import Period
 from .expectations.answer import Gap
-from .expectations.binding import ScenarioBinding
 from .expectations.counters import EventCount
 from .expectations.properties import judge_of
 from .result import RunResult
@@ -44,16 +43,14 @@ class VerdictRow(NamedTuple):
 def verdict_rows(result: RunResult) -> tuple[VerdictRow, ...]:
     """Return a row for each expectation, and for each built-in check that did not pass."""
     history, verdicts = result.history, result.verdicts
-    bound = ScenarioBinding(result.scenario, history).expectations() if result.scenario.expect else []
-    expectations = {(e.text, e.line): e for e in bound if e.subject not in ("violates", "convergence")}
-    own = [v for v in verdicts if (v.name, v.line) in expectations or v.violates or not v.passed]
+    own = [v for v in verdicts if (v.expectation and not v.always) or not v.passed]
     shown = own
     if len(own) > MAX_ROWS:
         shown = sorted((v for v in own if v.caveat or not v.passed), key=lambda v: (v.passed, v.state is not FAIL))
         shown = shown or own[: MAX_ROWS - 1]
     rows = []
     for verdict in shown:
-        if e := expectations.get((verdict.name, verdict.line)):
+        if (e := verdict.expectation) and e.subject not in ("violates", "convergence"):
             rows.append(_expectation_row(verdict, e, history))
         else:
             rows.append(_check_row(verdict, verdicts, history))

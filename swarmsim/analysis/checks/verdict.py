@@ -36,6 +36,8 @@ PASS, FAIL, UNKNOWN = State.PASS, State.FAIL, State.UNKNOWN
 INVARIANTS = "invariants"
 #: The name of the verdict on lasting harm.
 HARM = "harm"
+#: The name of the verdict on a user's command.
+COMMAND_VERDICT = "command"
 #: The name of the verdict that a strict run adds.
 STRICT = "strict"
 #: The name of the only verdict of a run that is skipped.
@@ -130,6 +132,8 @@ class Verdict:
     is_untested: bool = field(default=False, repr=False)  # for UNKNOWN: it would pass, but nothing has tested it
     is_cut_short: bool = field(default=False, repr=False)  # for UNKNOWN: a violation ended the run while it was open
     counted: tuple[int, ...] = field(default=(), repr=False)  # for a count of the trace's events: the `seq` of each
+    #: The item of `expect` that it judges. None for a check, and in a verdict that was read from a trace.
+    expectation: BoundExpectation | None = field(default=None, repr=False, compare=False)
 
     @property
     def text(self) -> str:

@@ -1,7 +1,7 @@
 """Defines the warnings of a run (docs/checks.md#warnings). `Result.unused` lists them all, for every output.
 
-Most are about input that had no effect; `unused*.py` and `missed.py` in `runner` find it. `runner/untested.py` turns
-some of that into verdicts.
+Most are about input that had no effect; `runner/unused*.py` and `judging/missed.py` find it. `judging/untested.py`
+turns some of that into verdicts.
 """
 
 from collections.abc import Iterable, Sequence

@@ -12,8 +12,8 @@ from .scope import Scope, swarm_components
 _EXCUSED_CHECKS = (Convergence.name, TimelineCheck.name, Applications.name)
 
 
-def is_excused_by_pin(verdict: Verdict, scenario: Scenario) -> bool:
-    return verdict.name in _EXCUSED_CHECKS or any(verdict.name == e.text for e in scenario.expect)
+def is_excused_by_pin(verdict: Verdict) -> bool:
+    return verdict.name in _EXCUSED_CHECKS or verdict.expectation is not None
 
 
 def why_skipped(scenario: Scenario) -> str:

@@ -5,8 +5,9 @@ from typing import Any, Protocol
 
 from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.store import MemoryStore
-from swarmsim.trace.recorder import Recorded
+from swarmsim.trace.recorder import Recorded, Trace
 from swarmsim.world.cluster import Cluster
+from ..checks.convergence.limits import TimeLimits
 from ..checks.result import RunResult
 from ..checks.verdict import Verdict
 from ..checks.violation import Violation
@@ -20,6 +21,10 @@ class ObserverLike(Protocol):
     violations: list[Violation]
     last_pause: tuple[Recorded, MemoryStore] | None
 
+    def verdicts(self) -> list[Verdict]: ...
+
+    def finished_checks(self, trace: Trace) -> Sequence[Any]: ...
+
 
 class FinishedRun(RunResult, Protocol):
     """The part of `swarmsim.Result` that is needed to judge it."""
@@ -30,6 +35,11 @@ class FinishedRun(RunResult, Protocol):
     counts_similar_runs: bool
     program: Any  # see `judging.end_state.Program`
     unused_in_run: tuple[Unused, ...]
+    verdicts_at_stop: tuple[Verdict, ...]
+    is_in_doubt: bool
+
+    @property
+    def limits(self) -> TimeLimits: ...
 
     @property
     def observer(self) -> ObserverLike | None: ...

@@ -6,6 +6,8 @@ Every run takes the same three steps. Read the files in this order:
     explain.py    applies limitations, waivers and excuses to each; the result is a `Judgement`, which has the outcome
     verdicts.py   derives the verdicts that a report lists, and so the exit code; `harm.py` is one of them
 
+`untested.py` then makes a PASS UNKNOWN if `missed.py` finds that nothing has tested it.
+
 `attribution.py` is the part of the second step that blames a user's component, with the counts of `evidence.py`
 and the wording of `decisions.py`.
 For a run with a crash point, `same_end.py` compares its `end_state.py` and `effects.py` with those of the undisturbed
@@ -15,23 +17,10 @@ are not the user's. `program_expectations.py` chooses the expectations that judg
 
 `runner.result.Result.verdicts` is the finished list, and every command gets its `Result` from `tools/judged_run.py`.
 
-These mechanisms soften or qualify a verdict, in this order. Do not add another. Those in `explain.py` change only the
-outcome and the verdict *invariants*: a check or expectation that failed still fails, unless a script's excuse applies.
+A check softens its own verdict only by `checks/consent.py`, a caveat, `nothing_happens` or `violates`. Whatever else
+changes a verdict is one of the `STAGES` in `verdicts.py`. `explain.py` changes only the outcome and *invariants*.
 
-    mechanism                applied in            effect
-    -----------------------  --------------------  -------------------------------------------------------------
-    tolerated slot           checks/convergence    *convergence* leaves the shortfall to *harm*
-    consent                  checks/consent.py     an expectation, a waiver or `x-sim.accept` accepts harm
-    caveat                   checks/expectations   a PASS says what it leaves out, and fails a strict run
-    nothing_happens          checks/expectations   the expectation need not be tested
-    violates                 checks/__init__.py    the check's FAIL becomes PASS
-    verdicts_at_stop         runner/result.py      verdicts are replaced (see below)
-    is_in_doubt              runner/result.py      a FAIL becomes UNKNOWN
-    unsatisfiable, waives    explain.py            the problem is no violation
-    limitation, not judged   explain.py            the problem is no violation, but a caveat
-    script's excuse          explain.py            failed expectations, *convergence*, *applications* and *harm* go
-
-Two of them are fields of `Result` that serve only a user's program. `verdicts_at_stop` has the verdicts from the time
+Two fields of `Result` serve only a user's program. `verdicts_at_stop` has the verdicts from the time
 when a controller stopped, and those to which `program_expectations.py` has added a caveat. `is_in_doubt` means that the
 program did not run as it really would. It also applies to the final verdicts, except for the program's own.
 """

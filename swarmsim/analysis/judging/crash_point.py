@@ -71,11 +71,8 @@ def explain_differences(findings: Sequence[Finding], run: FinishedRun) -> list[F
     """Give each violation that is not the user's the outcome "SwarmKit limitation" or "not judged"."""
     if all(finding.outcome is not Outcome.VIOLATION for finding in findings):
         return list(findings)
-    names = {*_EXCUSABLE, *(e.text for e in run.scenario.expect)}
-    excusable = (
-        problem for verdict in run.standard_verdicts if verdict.name in names for problem in verdict.violations
-    )
-    problems = {(problem.kind, problem.message) for problem in excusable}
+    excusable = (verdict for verdict in run.standard_verdicts if verdict.expectation or verdict.name in _EXCUSABLE)
+    problems = {(problem.kind, problem.message) for verdict in excusable for problem in verdict.violations}
     rejoined = {name for name, host in run.cluster.hosts.items() if host.may_lose_log}
     parting = _first_parting(run, findings)
     limitations = [f for f in (*findings, *run.undisturbed.findings) if f.outcome is Outcome.LIMITATION]

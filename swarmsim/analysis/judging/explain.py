@@ -105,7 +105,7 @@ def is_excused(verdict: Verdict, result: FinishedRun) -> bool:
     """
     if verdict.passed or not result.excused:
         return False
-    return verdict.name in result.excused or any(verdict.name == e.text for e in result.scenario.expect)
+    return verdict.name in result.excused or verdict.expectation is not None
 
 
 def _with_excuses(findings: Iterable[Finding], result: FinishedRun) -> Iterator[Finding]:
@@ -130,7 +130,7 @@ def _pinned_kinds(result: FinishedRun) -> set[str]:
     """Return the kinds of violation that only the checks report which a pin excuses."""
     if not result.why_skipped:
         return set()
-    excused = [verdict for verdict in result.standard_verdicts if is_excused_by_pin(verdict, result.scenario)]
+    excused = [verdict for verdict in result.standard_verdicts if is_excused_by_pin(verdict)]
     monitored = {problem.kind for problem in result.observer.violations} if result.observer else set()
     return {problem.kind for verdict in excused for problem in (*verdict.violations, *verdict.tolerated)} - monitored
 

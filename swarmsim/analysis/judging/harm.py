@@ -57,17 +57,16 @@ def find_harm(result: FinishedRun) -> list[Harm]:
 
 def _is_reported(harm: Harm, result: FinishedRun, others: Sequence[Verdict]) -> bool:
     """Return whether another verdict has failed for this harm, or a check has that `violates` expects to fail."""
-    properties = {e.text: e.property for e in result.scenario.expect}
     for verdict in (*result.standard_verdicts, *others):
         own = [problem for problem in verdict.violations if problem.service == harm.service]
         if harm.kind.is_about_data:
             if any(problem.variant in harm.causes for problem in own):  # as in the verdict of `--failure`
                 return True
-        elif verdict.always or verdict.name not in properties:
+        elif verdict.always or verdict.expectation is None:
             if own or any(problem.kind == NO_LEADER for problem in verdict.violations):
                 return True
         elif verdict.state is not PASS and own:
-            if properties[verdict.name] in harm.kind.properties and _lasts_to_the_end(verdict, harm, result):
+            if verdict.expectation.property in harm.kind.properties and _lasts_to_the_end(verdict, harm, result):
                 return True
     return False
 

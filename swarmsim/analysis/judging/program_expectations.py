@@ -55,8 +55,7 @@ def excused_expectations(run: FinishedRun, unsettled: Collection[Fact], since: M
 def excused_by_killed_task(run: FinishedRun) -> Iterator[Verdict]:
     """If all specs end as they do undisturbed, the failures come from the killed container and not from the program."""
     if not run.end_state.differences(run.undisturbed.state):
-        names = {Applications.name, *(e.text for e in run.scenario.expect)}
         for verdict in run.standard_verdicts:
-            if verdict.state is FAIL and verdict.name in names:
+            if verdict.state is FAIL and (verdict.expectation or verdict.name == Applications.name):
                 caveat = f"the death of the container breaks `{verdict.name}`, but the program's work ends the same"
                 yield passed_with_caveat(replace(verdict, violations=()), "killed-task", caveat)

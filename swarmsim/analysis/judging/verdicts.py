@@ -1,13 +1,20 @@
-"""Derives the final verdicts of a run from the verdicts of its checks and from its `Judgement`."""
+"""Derives the verdicts of a run in three steps. `Result` caches each.
 
-from collections.abc import Iterator
+1. `standard_verdicts` judges each check and expectation on its own.
+2. `decided_verdicts` passes those through `STAGES`. Tools that look for failures read the result.
+3. `untested.py` finds each PASS that proves nothing. Over several runs, another run may have tested it.
+"""
+
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from ..checks import FAIL, PASS, UNKNOWN, Convergence, TimelineCheck, Verdict
+from swarmsim.api.grouping import group_pairs
+from swarmsim.scenario.run_spec import script_suffix
+from ..checks import FAIL, PASS, UNKNOWN, Convergence, TimelineCheck, Verdict, judge
 from ..checks.convergence.problems import first_reasons
 from ..checks.expectations.caveats import UNDECIDED, UNREACHABLE
 from ..checks.outcome import EXPECTED, Outcome
-from ..checks.verdict import INVARIANTS, PINS, STRICT, Broken
+from ..checks.verdict import COMMAND_VERDICT, INVARIANTS, PINS, STRICT, Broken
 from ..checks.violation import Violation, violation
 from ..invariants.interference import is_own_disturbance
 from ..invariants.pins import is_excused_by_pin
@@ -17,37 +24,117 @@ from .collect import STOPPED_EARLY
 from .explain import is_excused
 from .harm import harm_verdicts
 
+Stage = Callable[[FinishedRun, list[Verdict]], list[Verdict]]
 
-def final_verdicts(result: FinishedRun) -> list[Verdict]:
-    """Return the verdicts that decide whether the run passes. *harm* and *strict* appear only if they do not pass."""
-    verdicts = _checks_and_expectations(result)
-    if result.further_judge is not None and all(v.passed or is_excused(v, result) for v in verdicts):
-        verdicts += result.further_judge(result)
-    verdicts += harm_verdicts(result, verdicts)
-    verdicts = [verdict for verdict in verdicts if not is_excused(verdict, result)]
-    if result.is_strict and (problems := tuple(_strict_problems(result, verdicts))):
-        first, *others = (text for text, _ in problems)
-        violations = tuple(problem for _, problem in problems if problem.kind != UNDECIDED)
-        state = FAIL if violations else UNKNOWN
-        verdicts.append(Verdict(STRICT, state, first, details=tuple(others), at=result.ended_at, violations=violations))
+
+def standard_verdicts(result: FinishedRun) -> list[Verdict]:
+    observer = result.observer
+    observed, finished = (observer.verdicts(), observer.finished_checks(result.trace)) if observer else ([], [])
+    checked = judge(result.scenario, result.trace, result.history, result.limits, finished)
+    if result.verdicts_at_stop:
+        earlier = group_pairs((verdict.name, verdict) for verdict in result.verdicts_at_stop)
+        checked = [earlier[new.name].pop(0) if earlier.get(new.name) else new for new in checked]
+    if result.early_violations:
+        checked = [_unless_still_open(verdict, result) for verdict in checked]
+    elif result.has_crash_point:
+        from .same_end import same_end_verdict
+
+        checked.append(same_end_verdict(result))
+    return [*with_doubt(result, checked), *observed, *_command_verdicts(result)]
+
+
+def decided_verdicts(result: FinishedRun) -> list[Verdict]:
+    verdicts = list(result.standard_verdicts)
+    for stage in STAGES_IF_SKIPPED if result.why_skipped else STAGES:
+        verdicts = stage(result, verdicts)
     return verdicts
 
 
-def _checks_and_expectations(result: FinishedRun) -> list[Verdict]:
-    """Return the standard verdicts. With `checks: invariants`, one for all invariants replaces two of them."""
+def _with_invariants(result: FinishedRun, verdicts: list[Verdict]) -> list[Verdict]:
+    """With `checks: invariants`, one verdict for all invariants replaces *timeline* and *convergence*."""
     scenario = result.scenario
-    verdicts = list(result.standard_verdicts)
     if scenario.by_invariants and not scenario.keeps_standard_checks:
         verdicts = [verdict for verdict in verdicts if verdict.name not in (TimelineCheck.name, Convergence.name)]
     elif scenario.by_invariants and scenario.components:
         verdicts = [_unless_only_moved(verdict, result) for verdict in verdicts]
-    if scenario.by_invariants or scenario.components:
-        verdicts += _invariants_verdict(result, verdicts)
-    if result.has_crash_point:
-        from .crash_point import with_caveats
+    return verdicts + (_invariants_verdict(result, verdicts) if scenario.by_invariants or scenario.components else [])
 
-        verdicts = with_caveats(verdicts, result)
-    return verdicts
+
+def _with_crash_point(result: FinishedRun, verdicts: list[Verdict]) -> list[Verdict]:
+    """A difference from the undisturbed run that is not the user's becomes a PASS with a caveat."""
+    if not result.has_crash_point:
+        return verdicts
+    from .crash_point import with_caveats
+
+    return with_caveats(verdicts, result)
+
+
+def _with_further_judge(result: FinishedRun, verdicts: list[Verdict]) -> list[Verdict]:
+    if result.further_judge is None or not all(v.passed or is_excused(v, result) for v in verdicts):
+        return verdicts
+    return verdicts + result.further_judge(result)
+
+
+def _with_harm(result: FinishedRun, verdicts: list[Verdict]) -> list[Verdict]:
+    return verdicts + harm_verdicts(result, verdicts)
+
+
+def _without_excused(result: FinishedRun, verdicts: list[Verdict]) -> list[Verdict]:
+    return [verdict for verdict in verdicts if not is_excused(verdict, result)]
+
+
+def _with_strict(result: FinishedRun, verdicts: list[Verdict]) -> list[Verdict]:
+    if not (result.is_strict and (problems := tuple(_strict_problems(result, verdicts)))):
+        return verdicts
+    first, *others = (text for text, _ in problems)
+    violations = tuple(problem for _, problem in problems if problem.kind != UNDECIDED)
+    state = FAIL if violations else UNKNOWN
+    return [*verdicts, Verdict(STRICT, state, first, details=tuple(others), at=result.ended_at, violations=violations)]
+
+
+def _only_unpinned(result: FinishedRun, verdicts: list[Verdict]) -> list[Verdict]:
+    """Keep the failures that a pin does not excuse, or else give the one verdict of a skipped run."""
+    failed = [verdict for verdict in verdicts if verdict.state is FAIL and not is_excused_by_pin(verdict)]
+    return failed or [Verdict(PINS, UNKNOWN, f"skipped, because {result.why_skipped}", result.scenario.line(("pins",)))]
+
+
+#: In this order, which decides exit codes. *harm* and *strict* appear only if they do not pass.
+STAGES: tuple[Stage, ...] = (
+    _with_invariants,
+    _with_crash_point,
+    _with_further_judge,
+    _with_harm,
+    _without_excused,
+    _with_strict,
+)
+STAGES_IF_SKIPPED: tuple[Stage, ...] = (_with_invariants, _with_crash_point, _only_unpinned)
+
+
+def with_doubt(result: FinishedRun, verdicts: list[Verdict]) -> list[Verdict]:
+    """If the run `is_in_doubt`, make each FAIL UNKNOWN, except that of the user's command."""
+    if not result.is_in_doubt:
+        return verdicts
+    doubt = "the command did not run as it really would, which may explain this: "
+
+    def doubted(verdict: Verdict) -> Verdict:
+        explanation = verdict.explanation
+        if explanation is not None:
+            explanation = explanation._replace(headline=doubt + explanation.headline)
+        return replace(verdict, state=UNKNOWN, seen=doubt + verdict.seen, explanation=explanation)
+
+    return [doubted(v) if v.state is FAIL and v is not result.command_verdict else v for v in verdicts]
+
+
+def _command_verdicts(result: FinishedRun) -> list[Verdict]:
+    if result.command_verdict is not None:
+        return [result.command_verdict]
+    config = result.scenario.command
+    if config is None:
+        return []
+    has_untried_point = config.crash_point and not any(entry.live for entry in result.scenario.timeline)
+    if not (config.run or config.controller or has_untried_point):
+        return []
+    return [Verdict(COMMAND_VERDICT, UNKNOWN, f"was not run; to run it, add{script_suffix(config.run or ['COMMAND'])}")]
 
 
 def _unless_only_moved(verdict: Verdict, result: FinishedRun) -> Verdict:
@@ -60,33 +147,25 @@ def _unless_only_moved(verdict: Verdict, result: FinishedRun) -> Verdict:
     return Verdict(verdict.name, PASS, "converged again after a component had moved tasks", always=True)
 
 
-def pinned_verdicts(result: FinishedRun) -> list[Verdict]:
-    """Return the failures that a pin does not excuse, or else the one verdict of a skipped run."""
-    scenario = result.scenario
-    failed = [v for v in _checks_and_expectations(result) if v.state is FAIL and not is_excused_by_pin(v, scenario)]
-    return failed or [Verdict(PINS, UNKNOWN, f"skipped, because {result.why_skipped}", scenario.line(("pins",)))]
-
-
-def unless_still_open(verdict: Verdict, result: FinishedRun) -> Verdict:
+def _unless_still_open(verdict: Verdict, result: FinishedRun) -> Verdict:
     """Return the verdict of a run that a violation ended early, but UNKNOWN for an expectation that was still open."""
-    e = next((e for e in result.scenario.expect if (e.text, e.line) == (verdict.name, verdict.line)), None)
+    e = verdict.expectation
     if e is None or verdict.violates:
         return replace(verdict, is_cut_short=verdict.state is UNKNOWN)
     has_failed = verdict.certain_at is not None and verdict.certain_at < result.ended_at
     has_passed = verdict.passed and (e.until is not None or e.within is not None)
     if has_failed or has_passed:
         return verdict
-    return Verdict(verdict.name, UNKNOWN, "a violation ended the run first", verdict.line, is_cut_short=True)
+    return Verdict(verdict.name, UNKNOWN, "a violation ended the run first", e.line, is_cut_short=True, expectation=e)
 
 
 def _strict_problems(result: FinishedRun, verdicts: list[Verdict]) -> Iterator[tuple[str, Violation]]:
     judgement = result.judgement
     if judgement.outcome.is_caveat:
         yield judgement.summary, replace(judgement.findings[0].problem, kind=judgement.name, variant="")
-    about_availability = {e.text for e in result.scenario.expect if e.property == "restored_within"}
     for verdict in (verdict for verdict in verdicts if verdict.caveat):
-        reason = verdict.caveat
-        if verdict.caveat_kind == UNREACHABLE and verdict.name in about_availability:
+        reason, e = verdict.caveat, verdict.expectation
+        if verdict.caveat_kind == UNREACHABLE and e is not None and e.property == "restored_within":
             reason = "clients got no answer for longer; `reachable_within` would fail"
         text = f"`{verdict.name}` passed, but {reason}"
         yield text, violation(verdict.caveat_kind, "{text}", text=text, at=result.ended_at)

@@ -31,7 +31,7 @@ _NOT_RECORDED = ("is_truncated", "warnings")
 
 def verdict_to_json(verdict: Verdict) -> dict[str, Any]:
     explanation = verdict.explanation or Explanation("")
-    return vars(verdict) | {
+    return {key: value for key, value in vars(verdict).items() if key != "expectation"} | {
         "broken": [item._asdict() for item in verdict.broken],
         "violations": [item.to_json() for item in verdict.violations],
         "tolerated": [item.to_json() for item in verdict.tolerated],

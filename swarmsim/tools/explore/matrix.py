@@ -81,13 +81,12 @@ def _entry(step: str, role: str) -> Keys:
 
 
 def recovery_of(result: Result) -> CrashOutcome | None:
-    result = result.as_if_tested()
-    never_fired = any(v.state == "UNKNOWN" for v in result.verdicts if v.name == "timeline")
+    never_fired = any(v.state == "UNKNOWN" for v in result.decided if v.name == "timeline")
     if never_fired or not result.history.entries.actions:
         return None
     if any(v.state == "FAIL" for v in result.standard_verdicts if v.name not in ("timeline", "convergence")):
         return CrashOutcome.VIOLATED
-    passed = all(v.passed for v in result.verdicts if v.name != "timeline")  # a client may be refused
+    passed = all(v.passed for v in result.decided if v.name != "timeline")  # a client may be refused
     if passed and not any(finding.problem.kind in (LEFT_EMPTY, NO_TASK) for finding in result.judgement.findings):
         return CrashOutcome.RECOVERED
     history = result.history.as_desired
@@ -96,7 +95,7 @@ def recovery_of(result: Result) -> CrashOutcome | None:
         return CrashOutcome.LOST
     if any(s.running.now > s.desired.now for s in services):
         return CrashOutcome.DUPLICATED
-    return CrashOutcome.VIOLATED if any(v.name == HARM for v in result.failures) else CrashOutcome.LATE
+    return CrashOutcome.VIOLATED if any(v.name == HARM for v in result.objections) else CrashOutcome.LATE
 
 
 def matrix(

@@ -79,7 +79,7 @@ class ScriptSearch:
         """Run the command without generated faults. If it passes, prepare the faults."""
         try:
             run = self.runner.run(base, seed)
-            if run.result.as_if_tested().passed:
+            if not run.result.objections:
                 goal = self.runner.find_goal(base, seed)
                 self.random_faults = observe(base, run)
                 self.random_faults.generate(seed, base)  # fail early if the budget allows no fault
@@ -164,5 +164,5 @@ def _counted_verdicts(run: CommandRun) -> list[Verdict]:
     """Return the verdicts, the command's own first. The swarm's recovery from generated faults is not judged."""
     config = run.result.scenario.command
     skipped = ("convergence", "applications", "timeline") if config and (config.fault or config.generated) else ()
-    verdicts = (v for v in reversed(run.result.as_if_tested().verdicts) if v.name not in skipped)
+    verdicts = (v for v in reversed(run.result.decided) if v.name not in skipped)
     return sorted(verdicts, key=lambda verdict: verdict.name != run.verdict.name)

@@ -60,7 +60,7 @@ def failure_signature(result: Result) -> FailureSignature | None:
     Any removal can leave something untested, so such a verdict comes last, and must keep its reason.
     """
     for state in ("FAIL", "UNKNOWN"):
-        for verdict in result.as_if_tested().verdicts:
+        for verdict in result.decided:
             if verdict.state == state:
                 return state, verdict.name, verdict.violations[0].signature if verdict.violations else ""
     return next((("UNKNOWN", verdict.name, verdict.seen) for verdict in result.untested), None)
@@ -184,7 +184,7 @@ def _own_failure_check(scenario: Scenario, run_once: Callable[[Scenario], Result
         kept = tuple(kind for kind in variant.components if kind.__name__ not in removed)
         try:
             result = run_once(variant.copy_with(components=kept, compares=variant.compares and bool(kept)))
-            return replace(result, counts_similar_runs=False).as_if_tested().passed
+            return not replace(result, counts_similar_runs=False).objections
         except SwarmsimError:
             return False
 
@@ -218,7 +218,7 @@ def with_failures_written_out(result: Result) -> YamlDict:
 def needed_failure(result: Result) -> tuple[str, ...]:
     """Return the value of `--failure` if a failed run would pass without the judge of that option."""
     failure = result.scenario.origin.overrides.failure
-    return failure if failure and replace(result, further_judge=None).as_if_tested().passed else ()
+    return failure if failure and not replace(result, further_judge=None).objections else ()
 
 
 def _without_failure(scenario: Scenario, failure: Sequence[str]) -> YamlDict:

@@ -129,7 +129,7 @@ class _Course:
         self.times = [(recorded.at, type(recorded.event)) for recorded in result.trace]
         self.outcome = (
             {(position(task.service), task.slot, position(task.node), task.now) for task in tasks},
-            [verdict.state for verdict in result.as_if_tested().verdicts],
+            [verdict.state for verdict in result.decided],
             [
                 (
                     rows_for(name_and_tag(spec.task.container)[0]),

@@ -131,8 +131,8 @@ def make_test(played: Result, question: str, reads: list[str]) -> Generator[int,
     elif has_contents(data):
         remarks.append("It runs its own copy of the stack, so it does not notice changes to a stack file.")
     if "strict" not in data:
-        strict_runs = (replace(result, strict=True).as_if_tested() for result in results if result.passed)
-        objection = next((result.verdicts[-1].seen for result in strict_runs if not result.passed), "")
+        strict_runs = (replace(result, strict=True) for result in results if result.passed)
+        objection = next((result.decided[-1].seen for result in strict_runs if result.objections), "")
         data["strict"] = not objection
         remarks += [f"It is not strict, because that would fail: {objection}."] if objection else []
     if refusals:

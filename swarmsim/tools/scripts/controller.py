@@ -7,12 +7,12 @@ controller may have been stopped in the middle of its work.
 
 from dataclasses import replace
 
-from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict
+from swarmsim.analysis.checks.verdict import COMMAND_VERDICT, FAIL, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.violation import violation
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.live import Simulation
-from swarmsim.runner.result import COMMAND_VERDICT, Result
+from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import count_of, format_seconds
 from ..serve.real_clocks import Doubt

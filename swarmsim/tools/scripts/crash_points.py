@@ -13,7 +13,7 @@ from dataclasses import replace
 from math import ceil
 from typing import Any
 
-from swarmsim.analysis.checks.verdict import FAIL, PASS, UNKNOWN, Verdict
+from swarmsim.analysis.checks.verdict import COMMAND_VERDICT, FAIL, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.violation import violation
 from swarmsim.analysis.judging.commits import OBJECT, Commit
 from swarmsim.analysis.judging.end_state import PROGRAM, Program
@@ -25,7 +25,7 @@ from swarmsim.analysis.judging.program_expectations import (
 )
 from swarmsim.analysis.judging.same_end import Undisturbed
 from swarmsim.api.values import UNITS, Micros, format_duration, format_times
-from swarmsim.runner.result import COMMAND_VERDICT, Result
+from swarmsim.runner.result import Result
 from swarmsim.scenario.language.schema import ProgramCrashPoint
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import format_exact
@@ -177,7 +177,7 @@ class ProgramPoints:
         """Return the undisturbed run of this duration, and the expectations that do not hold for so long."""
         if scenario.duration not in self._longer_runs:
             result = _allowing_for_cycles(self._run(scenario.but(command={"crash_point": None}), seed)[1].result)
-            outdated = {verdict.name for verdict in result.as_if_tested().failures}
+            outdated = {verdict.name for verdict in result.objections}
             self._longer_runs[scenario.duration] = Undisturbed.of(result), outdated
         return self._longer_runs[scenario.duration]
 

@@ -5,11 +5,11 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from swarmsim.analysis.checks import Applications, Convergence
-from swarmsim.analysis.checks.verdict import FAIL, HARM, PASS, UNKNOWN, Verdict
+from swarmsim.analysis.checks.verdict import COMMAND_VERDICT, FAIL, HARM, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.analysis.checks.warnings import PROGRAM, Unused
 from swarmsim.analysis.judging.rhythm import describe_stopped_jobs
-from swarmsim.runner.result import COMMAND_VERDICT, Result
+from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
 from swarmsim.runner.unused import unused_images
 from swarmsim.text import format_length, join_commas
@@ -42,8 +42,7 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
     excused = (Convergence.name, Applications.name, HARM) if may_miss_goal else ()
     result = replace(result, command=done.command, command_verdict=verdict, excused=excused)
     result.is_in_doubt = bool(done.clock_problems or done.given_up)
-    expected = {e.text for e in result.scenario.expect} if excused else ()
-    missed = tuple(v.name for v in result.standard_verdicts if v.name in expected and not v.passed) if expected else ()
+    missed = tuple(v.name for v in result.standard_verdicts if v.expectation and not v.passed) if excused else ()
     warnings += [f"`{name}` is excused, as the command reported failure after a generated fault" for name in missed]
     judged = CommandRun(done.command, done.exit_code, result, *facts, notes, excused=missed)
     return _with_warnings(judged, warnings + unused)

@@ -12,11 +12,11 @@ from contextlib import AsyncExitStack, ExitStack
 from dataclasses import replace
 from typing import Any, Self, cast
 
-from swarmsim.analysis.checks.verdict import FAIL, Verdict
+from swarmsim.analysis.checks.verdict import COMMAND_VERDICT, FAIL, Verdict
 from swarmsim.api.values import Duration, format_duration, plain_value, read_duration
 from swarmsim.errors import SwarmsimError
 from swarmsim.files import replace_file
-from swarmsim.runner.result import COMMAND_VERDICT, Result
+from swarmsim.runner.result import Result
 from swarmsim.scenario.files.file_kinds import is_stack
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec

@@ -173,7 +173,7 @@ class Control:
 def _is_undecided(result: Result) -> bool:
     """An expectation about the end that is not met may yet be, for as long as the swarm is converging."""
     is_converging = any(verdict.always and verdict.state == "UNKNOWN" for verdict in result.standard_verdicts)
-    return is_converging or result.as_if_tested().state == "UNKNOWN"
+    return is_converging or {verdict.state for verdict in result.objections} == {"UNKNOWN"}
 
 
 def report_lines(result: Result, *again: str) -> list[str]:

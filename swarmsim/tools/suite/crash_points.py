@@ -268,7 +268,7 @@ def _effect_of_failure(result: Result, failed: list[Verdict]) -> Effect:
     if any(verdict.name == SAME_END and verdict.violations for verdict in failed):
         same_end = explained.pop(SAME_END)
         # An expectation on the end only repeats the difference.
-        checks = [name for name in explained if all(e.text != name for e in result.scenario.expect)]
+        checks = [name for name in explained if any(v.name == name and not v.expectation for v in failed)]
         also = [f"Another check fails too: {explained[name].headline}." for name in checks[:1]]
         return Effect(result.state, key, "ends differently", (*same_end.sentences, *also), result.judgement)
     first = next(iter(explained.values()))

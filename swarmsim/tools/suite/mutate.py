@@ -47,7 +47,7 @@ def mutate(original: Result) -> tuple[dict[str, str], list[Unused]]:
 def _accepts_harm(e: Expectation, original: Result) -> bool:
     """Return whether the run passes only with this expectation, such as `running: 0..`, which need never fail."""
     others = [other for other in original.scenario.expect if other is not e]
-    return not replace(original, scenario=original.scenario.copy_with(expect=others)).as_if_tested().passed
+    return bool(replace(original, scenario=original.scenario.copy_with(expect=others)).objections)
 
 
 def _failed_checks(mutant: Mutant, original: Result) -> set[str]:

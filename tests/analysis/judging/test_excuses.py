@@ -7,6 +7,7 @@ import pytest
 
 from swarmsim.analysis.checks import FAIL, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
+from swarmsim.analysis.checks.verdict import BoundExpectation
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.analysis.judging.crash_point import OTHER_TIMELINE, explain_differences, with_caveats
 from swarmsim.analysis.judging.end_state import PROGRAM
@@ -27,7 +28,8 @@ PAUSES = {"by": "orchestrator", "update": UpdateState.PAUSED}
 
 def judged(run: Result, problem: Violation = STUCK, check: str = "convergence") -> tuple[Outcome, str]:
     """Return the outcome of a problem that the check reports, in addition to any difference at the end."""
-    run.standard_verdicts = [Verdict(check, FAIL, "", violations=(problem,)), same_end_verdict(run)]
+    e = BoundExpectation("service", text=check) if problem.kind == "expectation" else None
+    run.standard_verdicts = [Verdict(check, FAIL, "", violations=(problem,), expectation=e), same_end_verdict(run)]
     findings = [Finding.violation(each) for verdict in run.standard_verdicts for each in verdict.violations]
     explained = explain_differences(findings, run)
     assert [finding.problem for finding in explained] == [finding.problem for finding in findings]

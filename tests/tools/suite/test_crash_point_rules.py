@@ -7,6 +7,7 @@ import pytest
 import swarmsim
 from swarmsim.analysis.checks import FAIL, PASS, UNKNOWN, Verdict
 from swarmsim.analysis.checks.outcome import Finding, Judgement, Outcome
+from swarmsim.analysis.checks.verdict import BoundExpectation
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.analysis.judging.commits import commits_of
 from swarmsim.analysis.judging.same_end import same_end_verdict
@@ -109,7 +110,7 @@ def test_at_least_one_point_must_be_allowed() -> None:
 # ---- effects ----
 def effect_of(*verdicts: Verdict, ours: Commits | None = None, finding: Finding | None = None) -> Effect:
     result = (ours or at(5)).interrupted().compared_with(Commits())
-    result.verdicts = result.standard_verdicts = [*verdicts, same_end_verdict(result)]
+    result.decided = result.standard_verdicts = [*verdicts, same_end_verdict(result)]
     result.judgement = Judgement.of([finding] if finding else [])
     return _effect(result)
 
@@ -123,11 +124,12 @@ def test_differences_in_the_same_field_have_the_same_effect() -> None:
 
 def test_beside_a_difference_a_failed_check_is_named_but_not_an_expectation() -> None:
     def sentences(*names: str) -> int:
-        return len(effect_of(*(Verdict(name, FAIL, "no") for name in names), ours=at(5).service(replicas=2)).sentences)
+        verdicts = (Verdict(name, FAIL, "no", expectation=expectations.get(name)) for name in names)
+        return len(effect_of(*verdicts, ours=at(5).service(replicas=2)).sentences)
 
-    expectation = Commits().result().scenario.expect[0].text
+    expectations = {"web running 1": BoundExpectation("service")}
 
-    assert sentences(expectation) == sentences() == sentences("mine") - 1 == sentences("mine", "other") - 1
+    assert sentences("web running 1") == sentences() == sentences("mine") - 1 == sentences("mine", "other") - 1
 
 
 @pytest.mark.parametrize(

@@ -57,11 +57,13 @@ def _without_failure(e: BoundExpectation, answers: list[Answer], history: Histor
         answer = Answer(UNKNOWN, f"not judged: {e.not_measured}")
     if answer.state is PASS and (assumed := _assumed_route(e, history)):
         answer = Answer(UNKNOWN, describe_assumed_route(assumed))
-    verdict = Verdict(
-        e.text, answer.state, answer.seen, e.line, deadline=answer.deadline, hidden_from=answer.hidden_from
-    )
-    verdict = replace(verdict, sentence=answer.sentence, counted=tuple(r.seq for r in answer.counted))
+    verdict = replace(_verdict(e, answer, answer.seen), hidden_from=answer.hidden_from, sentence=answer.sentence)
     return replace(verdict, undisturbed=answer.undisturbed, caveat=answer.caveat, caveat_kind=answer.caveat_kind)
+
+
+def _verdict(e: BoundExpectation, answer: Answer, seen: str) -> Verdict:
+    counted = tuple(recorded.seq for recorded in answer.counted)
+    return Verdict(e.text, answer.state, seen, e.line, deadline=answer.deadline, counted=counted, expectation=e)
 
 
 def _describe_failed_batches(e: BoundExpectation, failed: list[int], history: History) -> str:
@@ -88,8 +90,7 @@ def _failure(e: BoundExpectation, answer: Answer, explanation: Explanation, hist
         placed = history.trace[answer.decision].event
         facts |= {"cause": answer.decision, "task": placed.task, "node": placed.node}
     problem = violation(EXPECTATION, "{wanted}: {seen}", lacks_replicas=answer.lacks_replicas, **facts)
-    verdict = Verdict(e.text, FAIL, seen, e.line, at=answer.failed_at, deadline=answer.deadline)
-    verdict = replace(verdict, counted=tuple(recorded.seq for recorded in answer.counted))
+    verdict = replace(_verdict(e, answer, seen), at=answer.failed_at)
     return replace(verdict, violations=(problem,), explanation=explanation, exceeded_at=answer.exceeded_at)
 
 

@@ -9,11 +9,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from swarmsim.analysis.checks import UNKNOWN, TimelineCheck, Verdict
-from swarmsim.analysis.checks.verdict import Explanation
-from swarmsim.analysis.checks.warnings import COMPONENT, EXPECTATION, FAULT, Unused
 from swarmsim.scenario.faults.base import Fault
 from swarmsim.trace.disturbs import Disturbs
+from ..checks import UNKNOWN, TimelineCheck, Verdict
+from ..checks.verdict import Explanation
+from ..checks.warnings import COMPONENT, EXPECTATION, FAULT, Unused
 
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
@@ -25,10 +25,10 @@ def untested_verdicts(
     """Yield the verdicts that replace those of the same name and line, or that are new."""
     passed = {(verdict.name, verdict.line): verdict for verdict in verdicts if verdict.passed}
     reasons = {(item.subject, item.line): item for item in reversed(unused) if item.kind == EXPECTATION}
-    expectations = [e for e in scenario.expect if (e.text, e.line) in reasons.keys() & passed and not e.nothing_happens]
+    expectations = [e for key, v in passed.items() if key in reasons and (e := v.expectation) and not e.nothing_happens]
     for e in expectations:
         verdict = _unknown(e.text, f"`{e.text}` was not tested", reasons[e.text, e.line].reason, e.line)
-        yield replace(verdict, undisturbed=passed[e.text, e.line].undisturbed)
+        yield replace(verdict, undisturbed=passed[e.text, e.line].undisturbed, expectation=e)
     accepts = [e.nothing_happens for e in scenario.expect]
     missed = [item for item in unused if item.kind == FAULT and not any(accepts)]
     if missed and not expectations and (TimelineCheck.name, 0) in passed and _are_all_faults(missed, scenario):

@@ -19,14 +19,6 @@ reached the end of its `run` time.
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from swarmsim.analysis.checks import BoundExpectation, ScenarioBinding, Verdict, related
-from swarmsim.analysis.checks.expectations.counters import why_requests_prove_nothing
-from swarmsim.analysis.checks.expectations.recoveries import REACHABLE_WITHIN
-from swarmsim.analysis.checks.warnings import EXPECTATION, Unused
-from swarmsim.analysis.history import History
-from swarmsim.analysis.history.entries import TimelineAction
-from swarmsim.analysis.history.step_function import FOREVER, Period
-from swarmsim.analysis.history.traffic import service_of
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros, format_duration
@@ -35,6 +27,14 @@ from swarmsim.scenario.moment import Moment
 from swarmsim.text import format_seconds, join_and
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import ClientStarted, FaultStarted, StepSent
+from ..checks import BoundExpectation, ScenarioBinding, Verdict, related
+from ..checks.expectations.counters import why_requests_prove_nothing
+from ..checks.expectations.recoveries import REACHABLE_WITHIN
+from ..checks.warnings import EXPECTATION, Unused
+from ..history import History
+from ..history.entries import TimelineAction
+from ..history.step_function import FOREVER, Period
+from ..history.traffic import service_of
 
 if TYPE_CHECKING:
     from swarmsim.scenario.language.resolved import Expectation
