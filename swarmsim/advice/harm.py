@@ -18,8 +18,8 @@ from swarmsim.scenario.workload.versions import VersionRisk, minds_version, vers
 from swarmsim.scenario.workload.writers import minds_two_writers
 from swarmsim.text import Predicate
 from .findings.finding import Basis, Cost, Finding, Fix
+from .findings.kinds import Trait, has_trait
 
-DATA_RULES = ("empty-volume", "unused-volume", "two-writers", "split-data", "two-instances")
 DOWNTIME = "downtime"
 NO_START = "no-start"
 _IS_DOWN = Predicate("is", "are", "down during the restart")
@@ -58,8 +58,8 @@ def removal_of(scenario: Scenario, name: str) -> Restart:
 
 def is_harm(finding: Finding) -> bool:
     """Return whether a finding rules a change out. For data, a start or an address, a mere risk is enough."""
-    is_risk = finding.level == "warning" and finding.code in (*DATA_RULES, NO_START, "update-stuck")
-    return finding.level == "error" or is_risk
+    is_risk = has_trait(finding.code, Trait.ABOUT_DATA) or finding.code in (NO_START, "update-stuck")
+    return finding.level == "error" or (finding.level == "warning" and is_risk)
 
 
 def judged(

@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from swarmsim.advice.plan.rules import RULES
+from swarmsim.advice.findings.kinds import OF_PLAN
 from tests.advice.plan.conftest import ONE_NODE, POSTGRES, Services, on, write
 from tests.advice.why.dumps import CRASHES, save_dump
 from tests.support.command import Command
@@ -88,7 +88,7 @@ DEPLOYS = {
 }
 
 
-@pytest.mark.parametrize("rule", RULES)
+@pytest.mark.parametrize("rule", OF_PLAN)
 def test_the_rule_is_reported(rule: str, command: Command, golden: Callable[[str, str], None]) -> None:
     deploy = DEPLOYS[rule]
     if deploy.timeline is None:

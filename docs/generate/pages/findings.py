@@ -3,10 +3,8 @@
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from swarmsim.advice.plan.rules import RULES
-from swarmsim.advice.survive.blocks import BRIEF_CAUSES, CHOSEN_CAUSES, UNAVOIDABLE_CAUSES
-from swarmsim.advice.survive.findings import SurveyFinding
-from swarmsim.advice.survive.wordings import WORDINGS
+from swarmsim.advice.findings import kinds
+from swarmsim.advice.findings.kinds import OF_PLAN, Trait, has_trait
 from swarmsim.scenario.catalogue import Keeps, KnownImage, catalogue
 from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.survival.failure_cases import KINDS, MAX_SAMPLED_NODES, FailureKind
@@ -136,10 +134,10 @@ def page() -> Iterator[str]:
         for cause in sorted(cause for cause in Cause if cause.category is category):
             yield from (f"### `{cause}`", _in_survive(cause), *_in_plan(cause))
 
-    shared = [name for name in RULES if name in list(Cause)]
+    shared = [name for name in OF_PLAN if name in list(Cause)]
     yield "## Findings of plan"
     yield f"`plan` reports {', '.join(f'[`{name}`](#{name})' for name in shared)} and the following."
-    for name in sorted(RULES.keys() - shared):
+    for name in sorted({*OF_PLAN} - {*shared}):
         yield from (f"### `{name}`", *_in_plan(name))
 
     yield from _data()
@@ -254,23 +252,23 @@ def _image_row(image: KnownImage) -> tuple[str, ...]:
 
 
 def _in_survive(cause: Cause) -> str:
-    wording = WORDINGS[cause]
+    wording = kinds.KINDS[cause]
     reason = wording.reason.format(node="one node", needed="another service")
     reason = re.sub(r"^It(s?)\b", lambda match: "The service's" if match[1] else "The service", reason)
     parts = [reason, wording.help]
-    if cause in CHOSEN_CAUSES:
+    if has_trait(cause, Trait.CHOSEN):
         parts.append("This is a note, unless you give `--within` or `--fail-on`.")
-    elif SurveyFinding(cause, []).is_generic or cause in UNAVOIDABLE_CAUSES:
+    elif has_trait(cause, Trait.DOCKER_DEFAULT, Trait.UNAVOIDABLE):
         parts.append("This is usually a note.")
-    elif cause in BRIEF_CAUSES:
+    elif has_trait(cause, Trait.BRIEF):
         parts.append("By default, this is only a note for a service that no published port or proxy route needs.")
     return " ".join(filter(None, parts))
 
 
 def _in_plan(name: str) -> Iterator[str]:
-    if name not in RULES:
+    if name not in OF_PLAN:
         return
-    for level, conditions in (("an error", RULES[name].errors), ("a warning", RULES[name].warnings)):
+    for level, conditions in (("an error", kinds.KINDS[name].errors), ("a warning", kinds.KINDS[name].warnings)):
         if len(conditions) == 1:
             yield f"`plan` reports {level} if {conditions[0]}."
         elif conditions:

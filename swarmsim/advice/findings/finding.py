@@ -2,14 +2,13 @@
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from enum import StrEnum
+from enum import IntEnum, StrEnum, auto
 from typing import Any, Literal, NamedTuple, get_args
 
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import Predicate, count_of, join_and
-from .ranking import Harm
 
 #: An error makes the command exit with 1, unless it is folded. A note needs `--all`, unless it is new or worse.
 Level = Literal["error", "warning", "note"]
@@ -25,6 +24,21 @@ class Basis(StrEnum):
     DOCKER = "docker"  # it follows from Docker's rules, so it holds in every case
     CATALOGUE = "catalogue"  # it rests on what is recorded about a program, in the catalogue or in `x-sim`
     NOT_KNOWN = "not-known"  # the input does not show whether it holds
+
+
+class Rank(IntEnum):
+    """What a finding costs. Among findings of the same level, the smallest value comes first."""
+
+    REFUSED = auto()
+    DATABASE = auto()
+    IMPORTANT_DATA = auto()
+    LASTING_OUTAGE = auto()
+    OTHER_DATA = auto()
+    QUORUM = auto()
+    SHORT_OUTAGE = auto()
+    REPLACEABLE_DATA = auto()
+    BAD_RELEASE = auto()
+    SURPRISE = auto()
 
 
 class Cost(NamedTuple):
@@ -87,7 +101,7 @@ class Finding:
     help: str = ""  # says more about the rule, for SARIF
     tags: tuple[str, ...] = ()  # the categories of the rule, for SARIF
     baseline: str = ""  # `new`, `worse` or `unchanged`, if the findings were compared with a baseline
-    harm: Harm = Harm.SURPRISE
+    rank: Rank = Rank.SURPRISE
     shapes: tuple[Shape, ...] = ()  # which of the two main shapes have it; empty unless both were judged
     #: If several shapes were judged: the nodes of each on which it was looked for, with its level there or else None.
     tried_on: tuple[tuple[str, Level | None], ...] = ()
@@ -125,8 +139,8 @@ class Finding:
 
 
 def worst_first(findings: Iterable[Finding]) -> list[Finding]:
-    """Sort by level and then by harm. The folded findings come last."""
-    return sorted(findings, key=lambda each: (each.is_folded, LEVELS.index(each.level), each.harm))
+    """Sort by level and then by rank. The folded findings come last."""
+    return sorted(findings, key=lambda each: (each.is_folded, LEVELS.index(each.level), each.rank))
 
 
 def counts(findings: Iterable[Finding]) -> str:

@@ -17,7 +17,7 @@ A plan compares the running specs with those that Docker's client would send, an
     data_use.py       adds the findings about a store that finds its data, but cannot use it
     times.py          adds the findings about slow containers and assumed times
     flaws.py          adds the findings that `survive` also has; `fix_check.py` tests each fix on both shapes
-    rules.py          lists the kinds of finding; `locations.py` points a finding at the lines of the file
+    locations.py      points a finding at the lines of the file
     requests.py       reports lost requests; `stale_lists.py` finds the proxies that use stopped containers
     versions.py       reports the state in which a failed deploy leaves the stack
     assumptions.py    lists what could not be known

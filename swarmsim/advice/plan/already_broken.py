@@ -22,7 +22,6 @@ from .changes import Action, changes_endpoint
 from .locations import about
 from .planner import Plan
 from .rollout import Rollout, simulate
-from .rules import RuleName
 from .setup import setup_of
 from .sick_start import assumes_cure, failed_before, is_outdated
 
@@ -75,7 +74,7 @@ def _not_in_dump(plan: Plan, name: str) -> Iterator[Finding]:
         message = f"the state of {short_name} is not known, because the dump lacks some of its tasks"
         why = "Its update is unfinished, or a task has just ended, so it may be down or go down."
         level: Level = "warning" if plan.options.max_downtime is None else "error"
-        rule: RuleName = "already-broken" if level == "warning" else "downtime"
+        rule = "already-broken" if level == "warning" else "downtime"
         yield report(level, rule, message, why, fix="Read the swarm again.")
     is_freed = not ServiceFacts(plan.before, name).matching and ServiceFacts(plan.after, name).matching
     if running.has_unlocated_data and is_freed:
@@ -115,7 +114,7 @@ def _keeps_waiting_task(plan: Plan, name: str) -> bool:
 def _finding(
     plan: Plan,
     level: Level,
-    rule: RuleName,
+    rule: str,
     message: str,
     name: str,
     problem: LiveFinding,
@@ -182,7 +181,7 @@ def _stays_broken(plan: Plan, name: str, problem: LiveFinding, available: int, d
         hints.append(_NEEDS_FORCE)
     if level == "error" and (count := sum(name in rollout.lacking for rollout in plan.rollouts)):
         hints.append(plan.describe_seeds(count))
-    rule: RuleName = "no-start" if state.failures else "already-broken"
+    rule = "no-start" if state.failures else "already-broken"
     return _finding(plan, level, rule, message, name, problem, details=hints, basis=Basis.SIMULATED)
 
 

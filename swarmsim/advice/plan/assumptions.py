@@ -3,6 +3,7 @@
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
+from swarmsim.advice.findings.kinds import OF_PLAN
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, NO_RESOURCES
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.convert import STAND_IN
@@ -13,7 +14,6 @@ from swarmsim.text import capitalize_first, format_range, join_and
 from .changes import Action
 from .host_paths import is_relative
 from .planner import Plan
-from .rules import RULES
 from .times import how_to_know_times
 
 MAX_NAMES = 6
@@ -65,18 +65,18 @@ def _resources(plan: Plan) -> Iterator[Assumption]:
     reserving = [name for name in plan.sent if ServiceFacts(plan.after, name).reserves_made_up_resources]
     if plan.running.files is not None and reserving:
         text = f"The made-up memory and CPUs fit the reservations of {_names(plan, reserving, 2)}. See --nodes."
-        yield Assumption(text, can_clear=RULES)
+        yield Assumption(text, can_clear=OF_PLAN)
 
 
 def _starting_point(plan: Plan) -> Iterator[Assumption]:
-    return (Assumption(text, can_clear=RULES) for text in plan.running.assumptions)
+    return (Assumption(text, can_clear=OF_PLAN) for text in plan.running.assumptions)
 
 
 def _images(plan: Plan) -> Iterator[Assumption]:
     services = (plan.running.services[name] for name in plan.with_action(Action.REPLACED))
     if names := [name for service in services for name in service.unknown_variables]:
         text = f"The last deploy had another value of {join_and(names, 2)}. Give it with --from-env {names[0]}=VALUE."
-        yield Assumption(text, can_clear=RULES)
+        yield Assumption(text, can_clear=OF_PLAN)
 
 
 def _stack_name(plan: Plan) -> Iterator[Assumption]:

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from swarmsim.advice.findings.finding import Finding
+from swarmsim.advice.findings.kinds import Trait, has_trait
 from swarmsim.api.specs import FailureAction, Global, Placement
 from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts
@@ -15,8 +16,6 @@ from .planner import Plan
 from .running import RunningService
 
 COMMAND = "docker stack deploy --detach=false"
-#: The rules that say why a service lacks tasks. Their fix also ends the wait.
-_CAUSES = ("update-stuck", "no-start", "already-broken", "one-off-update")
 #: The ending if a one-off task ends within `monitor`. A rollback runs the old task again, which also ends.
 _AFTER_EARLY_END = {FailureAction.CONTINUE: 0, FailureAction.PAUSE: 1, FailureAction.ROLLBACK: WAITS}
 
@@ -43,7 +42,8 @@ def describe_client(plan: Plan) -> str:
 
 
 def client_findings(plan: Plan, others: Sequence[Finding]) -> Iterator[Finding]:
-    explained = {name for each in others if each.code in _CAUSES and each.level != "note" for name in each.services}
+    causes = (each for each in others if has_trait(each.code, Trait.EXPLAINS_WAIT) and each.level != "note")
+    explained = {name for each in causes for name in each.services}
     for name, own in _endings(plan).items():
         if WAITS not in own or plan.short_name(name) in explained:
             continue

@@ -8,6 +8,7 @@ from itertools import chain
 
 from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import LEVELS, Basis, Finding, Fix, Level, worst_first
+from swarmsim.advice.findings.kinds import OF_PLAN
 from swarmsim.advice.findings.protections import PARALLELISM, Settings, lost_protections
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.present import CURRENT
@@ -32,7 +33,6 @@ from .locations import CONSTRAINTS, ORDER, about, finding, quote, removing, rest
 from .planner import Plan
 from .requests import request_findings
 from .rollout import Refusal
-from .rules import RULES
 from .times import time_findings
 from .versions import version_findings, what_a_pipeline_sees
 from .writers import writer_findings
@@ -52,8 +52,7 @@ def all_findings(plan: Plan) -> list[Finding]:
     findings = chain(*by_rule.values())
     unsorted = list({(each.identity, each.message): each for each in findings}.values())
     unsorted += client_findings(plan, [*unsorted])
-    order: list[str] = list(RULES)
-    return worst_first(sorted(unsorted, key=lambda finding: order.index(finding.code)))
+    return worst_first(sorted(unsorted, key=lambda finding: OF_PLAN.index(finding.code)))
 
 
 def unable_to_start(plan: Plan, findings: Iterable[Finding]) -> list[str]:

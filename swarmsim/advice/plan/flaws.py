@@ -23,7 +23,6 @@ from .changes import Action
 from .data_use import other_version
 from .locations import ORDER, about, suggest
 from .planner import Plan
-from .rules import RuleName
 from .writers import gets_second_replica
 
 #: Matches the commands that keep a container alive without its program, with or without `sh -c`.
@@ -37,7 +36,7 @@ def flaw_findings(plan: Plan) -> Iterator[Finding]:
         new = ServiceFacts(plan.after, name)
         for cause, copies in database_copies(new):
             if not gets_second_replica(plan, new):  # which has a finding of its own
-                rule: RuleName = "split-data" if cause is Cause.SPLIT_DATA else "two-writers"
+                rule = "split-data" if cause is Cause.SPLIT_DATA else "two-writers"
                 yield _finding(plan, rule, name, copies, "deploy.replicas" if new.replicas else "deploy.mode")
         yield from _refusal(plan, new)
         did_so = name in plan.running.services and blocks_its_updates(ServiceFacts(plan.before, name))
@@ -107,7 +106,7 @@ def _ended_routes(plan: Plan) -> Iterator[Finding]:
 
 
 def _finding(
-    plan: Plan, rule: RuleName, name: str, flaw: Flaw, key: str, fix: Fix | None = None, level: Level = "error"
+    plan: Plan, rule: str, name: str, flaw: Flaw, key: str, fix: Fix | None = None, level: Level = "error"
 ) -> Finding:
     message = flaw.predicate._replace(rest=plan.hide_variables(flaw.predicate.rest))
     why = f"{capitalize_first(flaw.reason)}."

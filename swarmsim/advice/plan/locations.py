@@ -4,15 +4,15 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from swarmsim.advice.findings import excerpts
-from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
-from swarmsim.advice.findings.ranking import Harm, harm_of
-from swarmsim.advice.harm import DATA_RULES, judged, removal_of
+from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level, Rank
+from swarmsim.advice.findings.kinds import KINDS, Trait, has_trait
+from swarmsim.advice.findings.ranking import rank_of
+from swarmsim.advice.harm import judged, removal_of
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.text import Predicate
 from .planner import Plan
-from .rules import RULES, RuleName
 from .spec_diff import Key
 
 ORDER = "deploy.update_config.order"
@@ -60,7 +60,7 @@ def removing(plan: Plan, text: str, *services: str) -> Fix:
 def finding(
     plan: Plan,
     level: Level,
-    rule: RuleName,
+    rule: str,
     message: str | Predicate,
     services: Sequence[str],
     quotes: Iterable[Excerpt] = (),
@@ -76,7 +76,7 @@ def finding(
     tells apart the findings of one rule on the same services, and must not depend on a time or a level. The
     `basis` is by default that of the rule.
     """
-    names = (rule, "data") if rule in DATA_RULES else (rule,)
+    names = (rule, "data") if has_trait(rule, Trait.ABOUT_DATA) else (rule,)
     accepted = [origin.accepted_findings(plan.stack, service) for service in services]
     if rule != "refused" and accepted and all(set(names) & set(listed) for listed in accepted):
         level, details = "note", [*details, "The file accepts this finding in x-sim."]
@@ -86,8 +86,8 @@ def finding(
     fixes = (judged(fix, restarts=()),) if fix is not None and fix.text else ()
     short_names = tuple(map(plan.short_name, services))
     version = plan.after if all(service in plan.sent for service in services) else plan.before
-    harm = harm_of(version, rule, services)
-    if (level, rule, harm) == ("warning", "two-writers", Harm.REPLACEABLE_DATA):
+    rank = rank_of(version, rule, services)
+    if (level, rule, rank) == ("warning", "two-writers", Rank.REPLACEABLE_DATA):
         level = "note"
     return Finding(
         level,
@@ -97,11 +97,11 @@ def finding(
         excerpts=tuple(quotes),
         details=tuple(details),
         fixes=fixes,
-        title=RULES[rule].title,
-        help=RULES[rule].help,
-        harm=harm,
+        title=KINDS[rule].title,
+        help=KINDS[rule].conditions,
+        rank=rank,
         subject=subject,
-        basis=basis or RULES[rule].basis,
+        basis=basis or KINDS[rule].basis,
         predicate=message if isinstance(message, Predicate) and len(services) == 1 else None,
     )
 
@@ -110,7 +110,7 @@ def about(
     plan: Plan,
     service: str,
     level: Level,
-    rule: RuleName,
+    rule: str,
     message: str | Predicate,
     *details: str,
     key: Key | str = (),

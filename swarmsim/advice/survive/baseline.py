@@ -23,6 +23,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from swarmsim.advice.findings.kinds import Trait, has_trait, is_timed
 from swarmsim.advice.findings.protections import CONSTRAINTS, ORDER, PARALLELISM, Settings, lost_protections
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.json_input import parse_json
@@ -39,7 +40,7 @@ from .data_places import DataPlaces, changed_stores, data_places, moved_data
 from .findings import Survey, Surveyor, Symptom, collect_symptoms
 from .json_report import failures_and_findings, report_as_json
 from .report import Report
-from .trial import ServiceProblem, SymptomKey, Trial, is_timed
+from .trial import ServiceProblem, SymptomKey, Trial
 
 #: A time is worse if it has grown by more than this fraction plus one second.
 TOLERANCE = 0.2
@@ -54,8 +55,6 @@ _FIRST_KINDS = (
 #: The causes that were known before baselines listed them.
 _LATER_CAUSES = (Cause.NO_ROUTE, Cause.SPLIT_DATA, Cause.ALREADY_BROKEN, Cause.ROLLED_BACK, Cause.JOB_REPEATS)
 _FIRST_CAUSES = tuple(cause for cause in Cause if cause not in _LATER_CAUSES)
-#: The findings for which `order: stop-first` is the advice.
-_CURED_BY_STOP_FIRST = (Cause.TWO_WRITERS, Cause.TWO_INSTANCES, Cause.UPDATE_STUCK)
 
 
 class Damage(NamedTuple):
@@ -460,7 +459,9 @@ def _lost_protections(report: Report, baseline: Baseline) -> Iterator[ServicePro
     for name in report.services:
         short_name = report.short_name(name)
         losses = lost_protections((baseline.protections or {}).get(short_name), report.facts(name))
-        if any((cause, short_name) in baseline.damages for cause in _CURED_BY_STOP_FIRST):
+        if any(
+            (cause, short_name) in baseline.damages for cause in Cause if has_trait(cause, Trait.CURED_BY_STOP_FIRST)
+        ):
             losses = [loss for loss in losses if loss.key != ORDER]
         if not losses:
             continue

@@ -11,6 +11,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from swarmsim.advice.findings.finding import Setting
+from swarmsim.advice.findings.kinds import is_timed
 from swarmsim.advice.impact.services import Impact
 from swarmsim.advice.plan.planner import Plan
 from swarmsim.scenario.compose import origin
@@ -23,7 +24,7 @@ from .findings import Survey, Surveyor, Symptom
 from .fixes import Candidate
 from .override import as_text
 from .safety import merge_effects, plan_deploy
-from .trial import FailureTrials, Trial, is_timed
+from .trial import FailureTrials, Trial
 
 #: Loads the stack with an override file and node labels (`NODE:KEY=VALUE`) added. Must be picklable.
 LoadFixed = Callable[[str, tuple[str, ...]], Scenario]

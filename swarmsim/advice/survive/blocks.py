@@ -9,11 +9,11 @@ from itertools import compress, count, takewhile
 from typing import NamedTuple
 
 from swarmsim.advice.findings.excerpts import as_mapping, diff, excerpt, written
-from swarmsim.advice.findings.finding import LEVELS, Finding, Fix, Level, counts
+from swarmsim.advice.findings.finding import LEVELS, Finding, Fix, Level, Rank, counts
 from swarmsim.advice.findings.folding import DEPENDS_ON_NODES, folded_errors
 from swarmsim.advice.findings.grouping import MAX_NAMES
+from swarmsim.advice.findings.kinds import KINDS, Trait, has_trait, is_timed
 from swarmsim.advice.findings.protections import PROTECTIONS
-from swarmsim.advice.findings.ranking import Harm
 from swarmsim.advice.findings.text import in_full
 from swarmsim.api.grouping import group_by
 from swarmsim.blocks import Excerpt
@@ -23,31 +23,16 @@ from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import count_of, format_length, join_and, natural_key
-from .findings import SurveyFinding, Symptom
+from .findings import Symptom
 from .fixes import Candidate
 from .remedies import Remedy
 from .report import Report, confirmation, remedy_kind, trade_off
 from .safety import with_costs
 from .sentences import action, outcome, predicate, reasons, sentence, what_stays_down
-from .trial import is_timed
 from .unreachable import finding_details, fix_caveats
-from .wordings import KEYS_BY_SUBJECT, WORDINGS
 
 #: Without `--all`, a finding has the reasons and the fixes for at most this many services.
 MAX_FIXED = 2
-#: Causes of a short outage that ends by itself, and that a stack file cannot avoid, or only in part.
-UNAVOIDABLE_CAUSES = (Cause.SLOW_ROLLBACK, Cause.ONE_WRITER, Cause.SHARED_STORAGE)
-#: Causes that are the price of a constraint, which the user has written on purpose.
-CHOSEN_CAUSES = (Cause.PINNED, Cause.ONE_NODE)
-#: Causes of a short outage that matters only if clients depend on the service.
-BRIEF_CAUSES = (Cause.ONE_REPLICA, Cause.STOP_FIRST, Cause.NOT_SPREAD)
-#: For the causes that blame a whole section, such as `update_config`: the key in it that decides.
-_DECIDING_KEYS = {
-    Cause.NO_ROLLBACK: "failure_action",
-    Cause.SHORT_MONITOR: "monitor",
-    Cause.STOP_FIRST: "order",
-    Cause.UPDATE_STUCK: "order",
-}
 #: Matches the images of dashboards and other tools for operators, whose users can wait for a restart.
 _TOOL_IMAGE = re.compile(
     "adminer|alertmanager|cadvisor|cerebro|dozzle|exporter|flower|grafana|jaeger|all-in-one|kibana|mailhog"
@@ -73,7 +58,7 @@ def all_groups(report: Report) -> list[Group]:
     def rank(group: Group) -> tuple[bool, int, bool, int]:
         worst = group.symptoms[0]
         is_only_worse = worst.baseline == "worse"  # that often follows from a new finding
-        harm = worst.harm(group.report.survey.scenario)
+        harm = worst.rank_in(group.report.survey.scenario)
         return group.is_folded, LEVELS.index(level(group.report, worst)), is_only_worse, harm
 
     return sorted(groups, key=rank)
@@ -151,11 +136,11 @@ def _is_minor(report: Report, symptom: Symptom) -> bool:
     """Return whether few operators would act on a finding that does not fail the command."""
     assert not symptom.is_error, f"{symptom.key} is an error"
     (cause, service), problem = symptom.key, symptom.problem
-    if SurveyFinding(cause, [symptom]).is_generic or cause in (*UNAVOIDABLE_CAUSES, *CHOSEN_CAUSES):
+    if has_trait(cause, Trait.DOCKER_DEFAULT, Trait.UNAVOIDABLE, Trait.CHOSEN):
         return True
     if symptom.follows_a_release:
         return True
-    if cause is Cause.TWO_WRITERS and symptom.harm(report.survey.scenario) is Harm.REPLACEABLE_DATA:
+    if cause is Cause.TWO_WRITERS and symptom.rank_in(report.survey.scenario) is Rank.REPLACEABLE_DATA:
         return True
     if problem.doubt and kind_of(symptom.trial.failure).affects_exit_code:
         risk = problem.risk
@@ -164,7 +149,7 @@ def _is_minor(report: Report, symptom: Symptom) -> bool:
         return len(report.survey.scenario.hosts) == 1
     if cause is Cause.ONE_REPLICA and not report.role(service).declared and _states_its_replicas(report, service):
         return True  # the user may know that two cannot run at once
-    if cause in BRIEF_CAUSES:
+    if has_trait(cause, Trait.BRIEF):
         is_reached = any(service in step.services for entry in report.paths.entry_points for step in entry.steps)
         is_tool = _TOOL_IMAGE.search(report.facts(service).image)
         return not is_reached or bool(is_tool) or report.role(service).role is WorkloadRole.SINGLETON
@@ -265,7 +250,7 @@ def as_finding(report: Report, symptoms: Sequence[Symptom], everything: bool = F
         title=cause.summary,
         tags=(str(cause.category),),
         baseline=worst.baseline,
-        harm=worst.harm(report.survey.scenario),
+        rank=worst.rank_in(report.survey.scenario),
         shapes=report.shapes_of(worst),
         tried_on=tried_on(report, worst),
         is_folded=report.is_folded and not worst.fails,
@@ -314,7 +299,7 @@ def _excerpts(report: Report, symptom: Symptom, with_name: bool) -> Iterator[Exc
         return
     stack = report.survey.scenario.stack.part_defining(service)
     path = ("services", stack.short_name(service))
-    names = symptom.problem.keys or KEYS_BY_SUBJECT.get((cause, symptom.problem.subject), WORDINGS[cause].keys)
+    names = symptom.problem.keys or KINDS[cause].keys_by_subject.get(symptom.problem.subject, KINDS[cause].keys)
     keys = [(*path, *key.split(".")) for key in names.split()]
     blamed = [_quote(report, symptom, key) for key in keys if written(stack, key) is not None][:1]
     name = excerpt(stack, path)
@@ -328,7 +313,7 @@ def _quote(report: Report, symptom: Symptom, path: KeyPath) -> Excerpt:
     cause, service = symptom.key
     stack = report.survey.scenario.stack.part_defining(service)
     whole = excerpt(stack, _item(report, service, path))
-    part = excerpt(stack, (*path, _DECIDING_KEYS[cause])) if cause in _DECIDING_KEYS else whole
+    part = excerpt(stack, (*path, KINDS[cause].deciding_key)) if KINDS[cause].deciding_key else whole
     return whole if part.file == whole.file else part
 
 

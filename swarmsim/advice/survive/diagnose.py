@@ -20,6 +20,7 @@ In `fail-tasks`, only a service that gives up or breaks `--within` is a finding,
 from collections.abc import Iterator, Mapping
 from functools import cached_property
 
+from swarmsim.advice.findings.kinds import Trait, has_trait
 from swarmsim.advice.impact.quorums import quorum_impact
 from swarmsim.advice.impact.services import Impact, desired_tasks, rejection_error
 from swarmsim.analysis.history.members import Membership
@@ -61,11 +62,6 @@ from .doubts import with_doubts
 from .lost_data import data_problems
 from .trial import ServiceProblem
 
-#: Causes that are normal for a single cluster member. Only the loss of the cluster's quorum is reported.
-_NORMAL_FOR_A_MEMBER = (
-    Cause.PINNED, Cause.ONE_NODE, Cause.NO_ROOM, Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.NOT_SPREAD,
-    Cause.STOP_FIRST, Cause.SLOW_RECOVERY,
-)  # fmt: skip
 #: The reasons that last until the managers notice that a node has failed.
 _UNNOTICED = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN)
 _WAITS_A_MINUTE = "Swarm waits only one minute for the old task, even with stop-first"
@@ -134,7 +130,7 @@ class _Diagnosis:
                 continue  # simulated as running, but it would have finished long before a real failure
             causes = self._causes(facts, impact)
             if self.failure and role.group:
-                causes = [cause for cause in causes if cause not in _NORMAL_FOR_A_MEMBER]
+                causes = [cause for cause in causes if cause and not has_trait(cause, Trait.NORMAL_FOR_A_MEMBER)]
             if Cause.NO_HEALTHCHECK in causes and ContainerTimes.of(self.scenario, name).may_have_image_check:
                 continue
             effect, severe = self._effect(impact), self._is_severe(impact, role.group)

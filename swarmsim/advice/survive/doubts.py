@@ -5,6 +5,7 @@ An error needs evidence (docs/survive.md#errors-and-warnings). `workload/data_ri
 
 from collections.abc import Sequence
 
+from swarmsim.advice.findings.kinds import Trait, has_trait
 from swarmsim.api.specs import FailureAction
 from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.loader import Scenario
@@ -19,8 +20,6 @@ _BY_HAND = "Rolling back by hand is taken to be deliberate. To fail for every fi
 _KIND_OF_RELEASE = "A release may never fail in this way. To fail for every finding, add --fail-on all."
 _ONE_OFF = "It may be meant to run only once. If not, give it a role, such as x-sim: {role: singleton}."
 _NO_OTHER_NODE = "No other simulated node can take this task anyway. To fail for every finding, add --fail-on all."
-#: The causes that more nodes would remove.
-_LACK_OF_NODES = (Cause.NO_ROOM, Cause.UPDATE_STUCK, Cause.CLUSTER_DOWN)
 
 
 def with_doubts(
@@ -47,7 +46,7 @@ def _doubt(problem: ServiceProblem, scenario: Scenario, failure: str) -> str:
         return _about_constraint(problem.cause, ServiceFacts(scenario, problem.service))
     if problem.cause is Cause.RESTART_POLICY:
         return _about_restarts(ServiceFacts(scenario, problem.service), kind_of(failure))
-    if problem.cause in _LACK_OF_NODES:
+    if has_trait(problem.cause, Trait.LACK_OF_NODES):
         return _about_room(problem.cause, ServiceFacts(scenario, problem.service), kind_of(failure))
     return ""
 

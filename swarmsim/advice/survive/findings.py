@@ -7,7 +7,9 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from swarmsim.advice.findings.ranking import Harm, harm_of
+from swarmsim.advice.findings.finding import Rank
+from swarmsim.advice.findings.kinds import is_timed
+from swarmsim.advice.findings.ranking import rank_of
 from swarmsim.advice.impact.services import Impact, deploy_error
 from swarmsim.analysis.history.services import should_run
 from swarmsim.analysis.judging.collect import convergence_verdict
@@ -23,7 +25,7 @@ from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from .runs import judge, run_until_settled, try_all
-from .trial import FailureTrials, Policy, ServiceProblem, SymptomKey, Trial, is_inevitable, is_timed
+from .trial import FailureTrials, Policy, ServiceProblem, SymptomKey, Trial, is_inevitable
 
 
 @dataclass
@@ -79,9 +81,9 @@ class Symptom:
             return failure == self.trial.failure
         return kind_of(failure).prefix == self.kind
 
-    def harm(self, scenario: Scenario) -> Harm:
+    def rank_in(self, scenario: Scenario) -> Rank:
         is_lasting = self.problem.severe and kind_of(self.trial.failure).affects_exit_code
-        return harm_of(scenario, self.problem.cause, [self.problem.service], is_lasting)
+        return rank_of(scenario, self.problem.cause, [self.problem.service], is_lasting)
 
     @property
     def rank(self) -> tuple[bool, bool, tuple[Micros, ...]]:
@@ -105,11 +107,6 @@ class SurveyFinding:
     def fails(self) -> bool:
         return any(symptom.fails for symptom in self.symptoms)
 
-    @property
-    def is_generic(self) -> bool:
-        """True if the cause is a Docker default, which applies to most services in most stacks."""
-        return self.cause in (Cause.NO_HEALTHCHECK, Cause.NO_ROLLBACK, Cause.SHORT_MONITOR, Cause.CLEAN_EXIT)
-
 
 def collect_symptoms(trials: Iterable[Trial]) -> dict[SymptomKey, Symptom]:
     symptoms: dict[SymptomKey, Symptom] = {}
@@ -128,7 +125,7 @@ def group_by_cause(symptoms: Iterable[Symptom], scenario: Scenario) -> list[Surv
     worst_first = sorted(symptoms, key=lambda s: (s.is_error, s.baseline != "unchanged", s.rank), reverse=True)
     by_cause = group_by(worst_first, lambda symptom: symptom.problem.cause)
     findings = [SurveyFinding(cause, group) for cause, group in by_cause.items()]
-    return sorted(findings, key=lambda f: (not f.fails, f.symptoms[0].harm(scenario), list(Cause).index(f.cause)))
+    return sorted(findings, key=lambda f: (not f.fails, f.symptoms[0].rank_in(scenario), list(Cause).index(f.cause)))
 
 
 @dataclass
@@ -291,7 +288,7 @@ def _why_not_up(start: Trial, first: Result) -> list[str]:
         return [f"the stack cannot be deployed, so no failure was tried: {deploy_error(first)}"]
     if any(problem.cause is Cause.ALREADY_BROKEN for problem in start.failing):
         return ["the swarm is already broken, so no failure was tried", *start.reasons]
-    others = [str(verdict) for verdict in first.as_if_tested().failures]  # a job that does not end, for example
+    others = [str(verdict) for verdict in first.objections]  # a job that does not end, for example
     return ["the stack does not come up by itself, so no failure was tried", *(start.reasons or others)]
 
 

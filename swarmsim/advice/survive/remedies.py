@@ -4,6 +4,7 @@ import statistics
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from swarmsim.advice.findings.kinds import KINDS
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.values import Micros
 from swarmsim.scenario.compose.findings import Category, Cause
@@ -17,18 +18,6 @@ from .trial import NOTABLE, Trial, most_unreachable
 MIN_SEEDS = 3
 #: A fix is better if the outage shrinks to less than this fraction.
 _BETTER = 0.9
-
-#: The text for a resolved problem, for causes whose effect is not measured as downtime.
-_RESOLVED_TEXTS = {
-    Cause.EMPTY_VOLUME: "it keeps its data",
-    Cause.TWO_WRITERS: "it has one writer",
-    Cause.STALE_WRITER: "it has one writer",
-    Cause.TWO_INSTANCES: "it runs once",
-    Cause.CLUSTER_DOWN: "the quorum holds",
-    Cause.QUORUM_LOST: "the quorum holds",
-    Cause.QUORUM_IN_ZONE: "the quorum holds",
-    Cause.KILLED: "it shuts down in time",
-}
 
 
 class Remedy(NamedTuple):
@@ -61,19 +50,19 @@ def measure_remedy(fixes: tuple[Candidate, ...], symptom: Symptom, survey: Surve
     all_judged = bool(trials) and all(trial.is_judged for trial in trials)
     rows = [row for row in survey.rows if symptom.is_measured_by(row.failure.name)]
     remaining = Survey(survey.scenario, survey.start, survey.ready_after, rows).symptoms.get(symptom.key)
-    if remaining is None and cause in _RESOLVED_TEXTS:
+    if remaining is None and KINDS[cause].resolved:
         remaining = survey.symptoms.get(symptom.key)
     if remaining is not None:
         is_in_same_kind = any(problem.key == symptom.key for trial in trials for problem in trial.problems)
-        if all_judged and cause in _RESOLVED_TEXTS and not is_in_same_kind:
+        if all_judged and KINDS[cause].resolved and not is_in_same_kind:
             # The symptom remains only in other kinds of failure, whose times would look like the fix's effect.
-            return Remedy(fixes, before, f"{_RESOLVED_TEXTS[cause]}, except in {join_and(list(remaining.failures), 3)}")
+            return Remedy(fixes, before, f"{KINDS[cause].resolved}, except in {join_and(list(remaining.failures), 3)}")
         return _with_other_effects(_symptom_remains(fixes, symptom, remaining, is_in_same_kind), service, trials)
     # If other services keep the stack from coming up, they have findings of their own.
     if survey.ready_after is None and (symptom.trial.failure or any(name == service for _, name in survey.symptoms)):
         return Remedy(fixes, before, "the stack does not come up", leaves_finding=True)
     if not symptom.trial.failure:
-        return Remedy(fixes, before, _RESOLVED_TEXTS.get(cause, "it starts"), removes=True)
+        return Remedy(fixes, before, KINDS[cause].resolved or "it starts", removes=True)
     if not all_judged:
         return Remedy(fixes, before)
     return _symptom_is_gone(fixes, symptom, trials)
@@ -91,7 +80,7 @@ def _symptom_remains(
         fixes,
         before,
         after,
-        compares=cause not in _RESOLVED_TEXTS,
+        compares=not KINDS[cause].resolved,
         impact=remaining.trial.impacts.get(service) if remaining.problem.weight else None,
         leaves_finding=is_in_same_kind and not has_ended,
     )
@@ -103,8 +92,8 @@ def _symptom_is_gone(fixes: tuple[Candidate, ...], symptom: Symptom, trials: Seq
     # Losing the only manager is a separate finding, and would hide the effect of this fix.
     trials = [trial for trial in trials if all(p.cause is not Cause.NO_MANAGER for p in trial.problems)] or trials
     worst = max((trial.impacts.get(service, Impact()) for trial in trials), key=lambda impact: impact.rank)
-    after = _RESOLVED_TEXTS.get(cause, str(worst))
-    compares = cause not in _RESOLVED_TEXTS and bool(symptom.problem.weight)
+    after = KINDS[cause].resolved or str(worst)
+    compares = not KINDS[cause].resolved and bool(symptom.problem.weight)
     remedy = Remedy(fixes, symptom.problem.effect, after, removes=True, compares=compares, impact=worst)
     if compares and worst.is_permanent and worst.rank[:4] >= symptom.impact.rank[:4]:
         return remedy._replace(removes=False, leaves_finding=True)  # the outage only has another cause now

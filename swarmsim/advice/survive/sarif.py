@@ -5,6 +5,7 @@ from typing import Any
 
 from swarmsim.advice.findings.excerpts import excerpt
 from swarmsim.advice.findings.finding import Finding
+from swarmsim.advice.findings.kinds import KINDS
 from swarmsim.advice.findings.sarif import log
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
@@ -12,7 +13,6 @@ from .blocks import all_groups, as_finding
 from .findings import Symptom
 from .report import Report
 from .trial import SymptomKey
-from .wordings import WORDINGS
 
 
 def sarif(report: Report) -> dict[str, Any]:
@@ -41,4 +41,4 @@ def _result(report: Report, symptom: Symptom) -> Finding:
     where = next((fix.where for fix in fixes if fix.where and fix.service == service), None)
     where = where or origin.locate(stack, ("services", stack.short_name(service)))
     finding = as_finding(report, [symptom], everything=True)
-    return replace(finding, help=WORDINGS[symptom.problem.cause].help, excerpts=(Excerpt(where.file, where.line, ""),))
+    return replace(finding, help=KINDS[symptom.problem.cause].help, excerpts=(Excerpt(where.file, where.line, ""),))

@@ -5,6 +5,7 @@ A *predicate* is a sentence without its subject, such as `does not come back if 
 
 from collections.abc import Callable, Iterator, Sequence
 
+from swarmsim.advice.findings.kinds import KINDS, Trait, has_trait, is_timed
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.specs import RestartCondition
@@ -18,8 +19,6 @@ from .findings import Symptom
 from .fixes import Candidate
 from .remedies import Remedy
 from .report import Report
-from .trial import is_timed
-from .wordings import WORDINGS
 
 #: When each kind of failure happens. `{node}` is a phrase such as "its node", and `{subject}` is the zone or node.
 _WHEN = {
@@ -48,8 +47,6 @@ _WHEN = {
     "storage": "if the shared storage is away for 2 min",
     "power": f"if all nodes lose power for {DURATION_TEXT}",
 }
-#: The causes for which the failed node is the one that runs the service's only task.
-_ON_ITS_NODE = (Cause.PINNED, Cause.ONE_NODE, Cause.ONE_REPLICA, Cause.ONE_WRITER, Cause.STALE_WRITER)
 
 #: What a setting does, by the last two keys of its path. `{}` stands for its value.
 _ACTIONS = {
@@ -117,7 +114,7 @@ def predicate(report: Report, symptom: Symptom, time: Callable[[Micros], str] = 
 def _when(symptom: Symptom, count: int) -> str:
     """Say in which failure the symptom occurs, for a sentence about `count` services."""
     node, failure = "a node", symptom.trial.failure
-    if symptom.problem.cause in _ON_ITS_NODE:
+    if has_trait(symptom.problem.cause, Trait.ON_ITS_NODE):
         node = "their node" if count > 1 else "its node"
     when, subject = _WHEN.get(symptom.kind, "in {failure}"), failure.partition(":")[2]
     if subject and symptom.problem.cause.category is Category.OUTAGE:  # the image is that of another service
@@ -189,16 +186,16 @@ def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
     problem, (cause, service) = symptom.problem, symptom.key
     if cause is Cause.QUORUM_LOST and len(report.survey.scenario.hosts) == 1:
         return []
-    wording = WORDINGS[cause]
+    wording = KINDS[cause]
     if cause is Cause.PINNED and report.facts(service).seems_to_share_its_data:
-        wording = WORDINGS[Cause.ONE_NODE]
+        wording = KINDS[Cause.ONE_NODE]
     if symptom.is_out_of_reach:
         wording = wording._replace(reason="It needs {needed}, which runs but cannot be reached.")
     nodes = [host.name for host in report.facts(service).eligible] if service else []
     out = [wording.reason.format(node=join_and(nodes), needed=report.short_name(problem.subject))]
 
     detail = ""
-    if wording.needs_detail or (everything and cause is not Cause.NO_ROLLBACK):
+    if Trait.NEEDS_DETAIL in wording.traits or (everything and cause is not Cause.NO_ROLLBACK):
         detail = problem.detail
     out += _particulars(report, symptom, detail, everything)
 

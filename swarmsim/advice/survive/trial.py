@@ -6,16 +6,17 @@ from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from swarmsim.advice.findings.finding import Basis
+from swarmsim.advice.findings.kinds import Trait, has_trait
 from swarmsim.advice.impact.entry_points import path_unreachable
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.history.downtime import MIN_UPTIME
 from swarmsim.api.values import Micros
 from swarmsim.runner.batch.record import RunRecord
 from swarmsim.scenario.compose.findings import Category, Cause
-from swarmsim.scenario.compose.origin import accepted_findings
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureCase, kind_of
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind
+from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import Predicate
 from swarmsim.trace.application import PathStep
@@ -24,17 +25,6 @@ from swarmsim.trace.application import PathStep
 SymptomKey = tuple[Cause, str]
 #: The summary shows the time unreachable only if it exceeds the time down by this much. Most partitions add a second.
 NOTABLE: Micros = 2_000_000
-#: Besides those of the data category, the causes whose `effect` is not the service's time down.
-_NOT_TIMED = (
-    Cause.CLUSTER_DOWN, Cause.KILLED, Cause.PORT_MOVES, Cause.QUORUM_LOST, Cause.QUORUM_IN_ZONE, Cause.NO_ROUTE,
-    Cause.ROLLED_BACK, Cause.JOB_REPEATS, Cause.PROTECTION_LOST,
-)  # fmt: skip
-#: The causes that rest on what is recorded about a program, such as its role.
-_FROM_CATALOGUE = (Cause.CLUSTER_DOWN, Cause.KILLED, Cause.NO_ROUTE, Cause.SPLIT_DATA, Cause.TWO_INSTANCES)
-
-
-def is_timed(cause: Cause) -> bool:
-    return cause.category is not Category.DATA and cause not in _NOT_TIMED
 
 
 class ServiceProblem(NamedTuple):
@@ -54,7 +44,7 @@ class ServiceProblem(NamedTuple):
     risk: DataRisk | None = None  # for a problem with data
     advice: str = ""  # for a flaw of the file, which no run has to show: what to do
     predicate: Predicate | None = None  # the `effect` as the sentence of a finding, if that needs no failure or time
-    keys: str = ""  # the keys to blame, if they are not those of the cause's `Wording`
+    keys: str = ""  # the keys to blame, if they are not those of the cause's `FindingKind`
 
     @classmethod
     def stating(cls, cause: Cause, service: str, predicate: Predicate, **fields: Any) -> ServiceProblem:
@@ -62,8 +52,7 @@ class ServiceProblem(NamedTuple):
         return cls(cause, service, predicate.form(), (), predicate=predicate, **fields)
 
     def with_acceptance(self, scenario: Scenario) -> ServiceProblem:
-        names = accepted_findings(scenario.stack.part_defining(self.service), self.service)
-        return self._replace(accepted=self.cause in names or self.cause.category in names)
+        return self._replace(accepted=bool(self.service) and ServiceFacts(scenario, self.service).accepts(self.cause))
 
     @property
     def is_error(self) -> bool:
@@ -79,7 +68,7 @@ class ServiceProblem(NamedTuple):
             return Basis.NOT_KNOWN  # it says "may"
         if self.risk is not None:
             return Basis.DOCKER if self.risk.kind is RiskKind.ANONYMOUS else Basis.CATALOGUE
-        if self.cause in _FROM_CATALOGUE or self.subject in ("major-version", "refused"):
+        if has_trait(self.cause, Trait.FROM_CATALOGUE) or self.subject in ("major-version", "refused"):
             return Basis.CATALOGUE
         # Of the others, those that no run has to show have no weight.
         is_seen = self.weight or self.cause in (Cause.EMPTY_VOLUME, Cause.QUORUM_LOST, Cause.ROLLED_BACK)

@@ -9,6 +9,7 @@ counts as reachable while one replica is, even if its replicas form a cluster.
 
 from typing import NamedTuple
 
+from swarmsim.advice.findings.kinds import is_timed
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.grouping import group_by
 from swarmsim.scenario.compose.findings import Category
@@ -17,7 +18,7 @@ from swarmsim.text import format_length, join_and
 from .findings import Symptom
 from .remedies import Remedy
 from .report import Report, time_unreachable
-from .trial import NOTABLE, Trial, is_timed, most_unreachable
+from .trial import NOTABLE, Trial, most_unreachable
 
 HEADING = "Unreachable from other nodes for longer than down"
 

@@ -9,7 +9,7 @@ import pytest
 
 from swarmsim.advice.findings import markdown, text
 from swarmsim.advice.findings.finding import Finding, Fix
-from swarmsim.advice.harm import DATA_RULES, judged, removal_of, restart_of
+from swarmsim.advice.harm import judged, removal_of, restart_of
 from swarmsim.scenario.loader import Scenario
 from tests.advice.why.dumps import CRASHES, host_port, on, rewrite, save_dump, write_stack
 from .conftest import NODES, call
@@ -17,6 +17,8 @@ from .conftest import NODES, call
 DATA = ["data:/var/lib/postgresql/data"]
 PINNED = "node.hostname == w1"
 START_FIRST = {"update_config": {"order": "start-first"}}
+
+LASTING = ("empty-volume", "unused-volume", "two-writers", "split-data", "two-instances", "no-start")
 
 
 def scenario(**keys: Any) -> Scenario:
@@ -105,9 +107,7 @@ def test_plan_finds_no_harm_to_data_in_a_step_of_why_but_the_one_that_is_printed
     for step in changes:
         file = write_stack("next.yml", {"db": old if "rollback" in step["command"] else forced}, with_x_sim=False)
         findings = report(f"plan {file} --from dump.json --stack shop --seeds 1 --resolve-image never")["findings"]
-        harms = {
-            each["rule"] for each in findings if each["level"] == "error" and each["rule"] in (*DATA_RULES, "no-start")
-        }
+        harms = {each["rule"] for each in findings if each["level"] == "error" and each["rule"] in LASTING}
         assert harms <= {cost["rule"] for cost in step["costs"]}, step["command"]
         assert bool(step["costs"]) == step["text"].startswith("Cost: ")
 

@@ -6,10 +6,10 @@ from typing import Any
 import pytest
 
 from swarmsim.advice.findings import markdown, sarif, text
-from swarmsim.advice.findings.finding import Finding, Fix, Level, worst_first
+from swarmsim.advice.findings.finding import Finding, Fix, Level, Rank, worst_first
 from swarmsim.advice.findings.folding import folded_errors, folded_line, sections
 from swarmsim.advice.findings.grouping import MAX_NAMES, groups, joined
-from swarmsim.advice.findings.ranking import Harm, harm_of
+from swarmsim.advice.findings.ranking import rank_of
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.text import Predicate
@@ -25,11 +25,11 @@ def about(name: str, level: Level = "error", **fields: Any) -> Finding:
 
 def test_findings_are_sorted_by_level_then_by_harm_and_the_folded_ones_last() -> None:
     ordered = [
-        about("a", harm=Harm.DATABASE),
-        about("b", harm=Harm.QUORUM),
-        about("c", "warning", harm=Harm.REFUSED),
+        about("a", rank=Rank.DATABASE),
+        about("b", rank=Rank.QUORUM),
+        about("c", "warning", rank=Rank.REFUSED),
         about("d", "note"),
-        about("e", harm=Harm.REFUSED, is_folded=True),
+        about("e", rank=Rank.REFUSED, is_folded=True),
     ]
     assert worst_first(reversed(ordered)) == ordered
     assert [finding.fails for finding in ordered] == [True, True, False, False, False]
@@ -38,16 +38,16 @@ def test_findings_are_sorted_by_level_then_by_harm_and_the_folded_ones_last() ->
 def test_the_harm_follows_from_the_rule_and_from_whether_an_outage_lasts() -> None:
     scenario = site(service("postgres:16", "rows:/var/lib/postgresql/data"))
     expected = {
-        ("empty-volume", NAME, False): Harm.DATABASE,
-        ("empty-volume", "removed", False): Harm.OTHER_DATA,
-        ("pinned", NAME, False): Harm.SHORT_OUTAGE,
-        ("pinned", NAME, True): Harm.LASTING_OUTAGE,
-        ("no-start", NAME, False): Harm.LASTING_OUTAGE,
-        ("no-rollback", NAME, True): Harm.BAD_RELEASE,
-        ("orphaned", NAME, True): Harm.SURPRISE,
+        ("empty-volume", NAME, False): Rank.DATABASE,
+        ("empty-volume", "removed", False): Rank.OTHER_DATA,
+        ("pinned", NAME, False): Rank.SHORT_OUTAGE,
+        ("pinned", NAME, True): Rank.LASTING_OUTAGE,
+        ("no-start", NAME, False): Rank.LASTING_OUTAGE,
+        ("no-rollback", NAME, True): Rank.BAD_RELEASE,
+        ("orphaned", NAME, True): Rank.SURPRISE,
     }
-    assert {key: harm_of(scenario, key[0], [key[1]], key[2]) for key in expected} == expected
-    assert harm_of(scenario, "pinned", [NAME]) is Harm.SHORT_OUTAGE
+    assert {key: rank_of(scenario, key[0], [key[1]], key[2]) for key in expected} == expected
+    assert rank_of(scenario, "pinned", [NAME]) is Rank.SHORT_OUTAGE
 
 
 @pytest.mark.parametrize(

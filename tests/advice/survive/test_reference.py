@@ -5,8 +5,7 @@ from collections.abc import Callable
 
 import swarmsim
 from docs.generate import FOLDER, generate
-from swarmsim.advice.plan.rules import RULES
-from swarmsim.advice.survive.wordings import WORDINGS
+from swarmsim.advice.findings import kinds
 from swarmsim.analysis.history.metrics import METRICS
 from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.survival.failure_cases import KINDS
@@ -16,12 +15,12 @@ from swarmsim.scenario.workload.roles import DESCRIPTIONS
 def test_every_finding_has_exactly_one_section() -> None:
     names = re.findall(r"^### `(.+)`$", generate("findings"), re.MULTILINE)
 
-    assert sorted(names) == sorted({*Cause, *RULES})
+    assert sorted(names) == sorted({*Cause, *kinds.OF_PLAN})
 
 
 def test_no_entry_lacks_a_description() -> None:
-    assert all(WORDINGS[cause].help for cause in Cause)
-    assert all(rule.errors or rule.warnings for rule in RULES.values())
+    assert all(kinds.KINDS[cause].help for cause in Cause)
+    assert all(kinds.KINDS[name].errors or kinds.KINDS[name].warnings for name in kinds.OF_PLAN)
     assert all(kind.description for kind in KINDS)
     assert all(DESCRIPTIONS[role] for role in WorkloadRole)
     assert all(metric.description for metric in METRICS.values())

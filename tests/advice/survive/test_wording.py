@@ -4,7 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from swarmsim.advice.survive import sentences, wordings
+from swarmsim.advice.findings import kinds
+from swarmsim.advice.survive import sentences
 from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.survival.failure_cases import KINDS
 from tests.advice.survive.conftest import Survive, on
@@ -13,7 +14,7 @@ SMALL = "--managers 1 --workers 1"
 
 
 def test_every_cause_and_every_kind_of_failure_has_its_words() -> None:
-    assert set(wordings.WORDINGS) == set(Cause)
+    assert {name for name, kind in kinds.KINDS.items() if kind.help} == set(Cause)
     assert {kind.prefix for kind in KINDS} <= set(sentences._WHEN)
 
 
