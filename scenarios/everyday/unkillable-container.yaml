@@ -4,7 +4,7 @@
 cluster: {managers: 1}
 volumes: {data: {}}
 services:
-  db: {image: shop/db:1, volumes: ["data:/data"]}
+  db: {image: shop/db:1, volumes: ["data:/data"], x-sim: {accept: two-writers}}
 timeline:
   - {at: steady + 4s, unkillable: db, for: 1m}
   - {at: steady + 5s, update: db, image: shop/db:2}

@@ -12,6 +12,7 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from swarmsim.text import closest_match, describe_value, misspelled_names, quoted_number_error, suggest
+from .findings import Category, Cause, WorkloadRole, read_accepted, read_role
 from .image_names import split_tag
 from .specs import DEFAULT_BEHAVIOUR, DurationRange
 from .values import Micros, format_duration, parse_duration, parse_duration_range, parse_size
@@ -93,11 +94,10 @@ def has_similar_name(key: str) -> bool:
 def settings_from_labels(labels: Mapping[str, str], **extra_readers: Callable[[Any], Any]) -> dict[str, Any]:
     """Parse the settings in labels such as `x-sim.start=5s` and `x-sim={run: 2s, exit: 1}`. Raises `ValueError`.
 
-    The keys that only `survive` or `serve` use are left out, unless `extra_readers` has readers for them.
+    The keys that only `serve` uses are left out, unless `extra_readers` has readers for them.
     """
     result: dict[str, Any] = {}
-    tool_readers: dict[str, Callable[[Any], Any]] = {"accept": str, "role": str, **SERVE_READERS}
-    ignored = {key: read for key, read in tool_readers.items() if key not in extra_readers}
+    ignored = {key: read for key, read in SERVE_READERS.items() if key not in extra_readers}
     for label in sorted(label for label in labels if label.partition(".")[0] == "x-sim"):
         value = _label_value(label, labels[label])
         key = label.partition(".")[2]
@@ -298,6 +298,7 @@ class Setting(NamedTuple):
 DURATIONS_SCHEMA = {"title": "duration or range", "type": "string", "examples": ["5s", "1s..3s"]}
 _DURATIONS_OR_NEVER = {**DURATIONS_SCHEMA, "title": "duration, range or `never`"}
 _EXIT_CODE = {"type": "integer", "minimum": 0, "maximum": _MAX_EXIT_CODE}
+_FINDINGS = {"enum": [*map(str, Category), *map(str, Cause)]}
 _STRINGS = {"type": ["string", "array"], "items": {"type": "string"}}
 _PATHS_BY_NODE = {"type": "object", "additionalProperties": _STRINGS}
 
@@ -360,8 +361,8 @@ SETTINGS = {
     "shared": Setting(
         _paths,
         _STRINGS,
-        "Host paths that are the same folder on all nodes, such as an NFS mount. A task that moves finds its data "
-        "there.",
+        "Host paths that are the same folder on all nodes, such as an NFS mount, or the names of such volumes. A path "
+        "also covers a volume whose `device` is within it. A task that moves finds its data there.",
     ),
     "needs": Setting(
         _needs,
@@ -407,6 +408,14 @@ SETTINGS = {
         partial(_one_of, _UPGRADES),
         {"enum": (*_UPGRADES, "default")},
         "Which versions can open the program's data. See docs/reference/findings.md#upgrade-policies.",
+    ),
+    "accept": Setting(
+        read_accepted,
+        {"title": "string or list", "anyOf": [_FINDINGS, {"type": "array", "items": _FINDINGS}]},
+        "The harm and the findings that the service can live with, by cause or category.",
+    ),
+    "role": Setting(
+        read_role, {"enum": list(map(str, WorkloadRole))}, "The kind of service. By default, the role is inferred."
     ),
 }
 _READERS = {key: setting.read for key, setting in SETTINGS.items()}

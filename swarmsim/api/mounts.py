@@ -4,13 +4,13 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from .records import dataclass
-from .specs import ContainerSpec, Mount, TaskSpec, is_within
+from .specs import ContainerSpec, Mount, TaskSpec
 
 
 def local_data(container: ContainerSpec) -> tuple[str, ...]:
     """Return the writable volumes and host paths of which each node has its own copy, such as `volume data`."""
     is_shared = container.behaviour.is_shared
-    return tuple(mount.local_data for mount in container.mounts if mount.local_data and not is_shared(mount.source))
+    return tuple(mount.local_data for mount in container.mounts if mount.local_data and not is_shared(mount))
 
 
 def shared_data(container: ContainerSpec) -> tuple[str, ...]:
@@ -19,7 +19,7 @@ def shared_data(container: ContainerSpec) -> tuple[str, ...]:
     for mount in container.mounts:
         if mount.read_only or not mount.source or mount.is_in_memory:
             continue
-        if mount.local_data and container.behaviour.is_shared(mount.source):
+        if mount.local_data and container.behaviour.is_shared(mount):
             labels.append(mount.local_data)
         elif mount.type in ("volume", "cluster") and not mount.local_data:
             labels.append(f"volume {mount.source}")
@@ -52,14 +52,7 @@ class StorageOutage:
         return blocked
 
     def unavailable(self, container: ContainerSpec) -> list[Mount]:
-        return list(filter(self._includes, container.mounts)) if self.path else remote_mounts(container)
-
-    def _includes(self, mount: Mount) -> bool:
-        device = str(dict(mount.options.get("driver_opts") or {}).get("device", ""))
-        export = device.rpartition(":")[2]  # an NFS device is `HOST:/export`
-        stack = dict(mount.options.get("labels") or {}).get("com.docker.stack.namespace")
-        is_stack_volume = mount.source == f"{stack}_{self.path}"
-        return is_stack_volume or is_within(mount.source, [self.path]) or is_within(export, [self.path])
+        return [m for m in container.mounts if m.is_among([self.path])] if self.path else remote_mounts(container)
 
 
 def with_sorted_mounts(task: TaskSpec) -> TaskSpec:

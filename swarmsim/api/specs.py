@@ -7,13 +7,14 @@ here (see `docker_json.unsimulated`).
 """
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import field, replace
 from enum import IntEnum
 from pathlib import PurePosixPath
 from typing import Any, Self
 
 from swarmsim.errors import ClientError
+from .findings import WorkloadRole
 from .records import dataclass
 from .states import Availability, Membership, NodeRole
 from .values import Micros
@@ -227,6 +228,17 @@ class Mount(Spec):
         return f"volume {self.source}" if is_local_volume else ""
 
     @property
+    def device(self) -> str:
+        """The host path that a volume binds, or the export that it mounts. An NFS device is `HOST:/export`."""
+        return str(dict(self.options.get("driver_opts") or {}).get("device", "")).rpartition(":")[2]
+
+    def is_among(self, places: Collection[str]) -> bool:
+        """Return whether one of these is its volume's name, with or without the stack's, or has its path or device."""
+        stack = dict(self.options.get("labels") or {}).get("com.docker.stack.namespace")
+        names = (self.source, self.source.removeprefix(f"{stack}_"), self.device)
+        return any(is_within(name, places) for name in names if name)
+
+    @property
     def is_in_memory(self) -> bool:
         """True for a tmpfs mount, or a volume that is backed by tmpfs."""
         return "tmpfs" in (self.type, self._file_system)
@@ -309,10 +321,12 @@ class ContainerBehaviour(Spec):
     #: virtual IP instead of a list, and None that the period is inferred (`scenario.steps.proxy`).
     proxy_refresh: Micros | None = None
     starts_on: tuple[str, ...] = ()  # for each slot, the node on which its first task starts
-    #: No run reads the last three. They add to the catalogue of `scenario.workload`.
+    #: The others change no event. `scenario.workload` and the check *harm* read them.
     like: str = ""  # the repository of a well-known image
     data: tuple[str, ...] = ()  # the folders in which the program keeps its data
     upgrade: str = ""  # an upgrade policy
+    role: WorkloadRole | None = None  # None if it is inferred
+    accept: tuple[str, ...] = ()  # causes and categories
 
     def lacks_path(self, node: str, source: str) -> bool:
         """Return whether the node lacks this path. Paths that are not mentioned are assumed to exist on every node."""
@@ -321,8 +335,8 @@ class ContainerBehaviour(Spec):
         listed = [path for _, paths in self.paths for path in paths]
         return is_within(source, listed) and not is_within(source, dict(self.paths).get(node, ()))
 
-    def is_shared(self, source: str) -> bool:
-        return is_within(source, self.shared)
+    def is_shared(self, mount: Mount) -> bool:
+        return bool(self.shared) and mount.is_among(self.shared)
 
 
 def is_within(source: str, paths: Iterable[str]) -> bool:

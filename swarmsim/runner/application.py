@@ -1,27 +1,26 @@
 """Describes the application of a finished run: its entry points, its clusters, and the starts without data."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from itertools import chain
 
 from swarmsim.analysis.checks.result import RunResult
+from swarmsim.analysis.data.lost_data import all_starts_without_data, starts_without_data
+from swarmsim.analysis.data.stored_specs import WrittenSpecs
 from swarmsim.analysis.history.long_runs import is_long
-from swarmsim.analysis.report.lost_data import all_starts_without_data, starts_without_data
-from swarmsim.api.specs import PublishMode, ServiceSpec
+from swarmsim.api.findings import Cause
+from swarmsim.api.specs import PublishMode
 from swarmsim.api.values import Micros
-from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.language.resolved import TimelineEntry
 from swarmsim.scenario.language.selectors import TaskSelector, flatten
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.variables import Variables
 from swarmsim.scenario.workload.entry_points import RequestPaths, addresses_in, rules_in, settings_of, with_unique_names
 from swarmsim.scenario.workload.facts import versions
-from swarmsim.scenario.workload.roles import roles
+from swarmsim.scenario.workload.roles import is_one_off, roles
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.trace.application import Application, PathStep, RequestPath, addresses_of
 from swarmsim.trace.events import ServiceChanged
 from .description import uptime_counts_routes
-
-WrittenSpecs = Mapping[ServiceChanged, tuple[str, ServiceSpec]]
 
 
 def describe_application(result: RunResult, specs: WrittenSpecs) -> Application:
@@ -60,6 +59,7 @@ def describe_application(result: RunResult, specs: WrittenSpecs) -> Application:
             steps = dict.fromkeys((PathStep((name,)), *paths[name].steps))
             entry_points[label, name] = paths[name]._replace(name=label, steps=tuple(steps), ports=(address,))
     options = scenario.origin.overrides
+    first = result.stored_specs.scenario_at(0)
     important_starts = starts_without_data(result)
     return Application(
         entry_points=tuple(with_unique_names(list(entry_points.values()))),
@@ -71,7 +71,7 @@ def describe_application(result: RunResult, specs: WrittenSpecs) -> Application:
         unnamed_stores=tuple(dict.fromkeys(stores)),
         stores=tuple(name for name, role in roles(scenario).items() if role.store),
         standbys=tuple(name for name, role in roles(scenario).items() if role.is_standby),
-        jobs=tuple(name for name, role in roles(scenario).items() if role.role is WorkloadRole.JOB),
+        jobs=tuple(name for name in first.services if is_one_off(first, name)),
         short_names={name: scenario.stack.short_name(name) for name in services},
         on_all_replicas=tuple(dict.fromkeys(_name(entry) for entry in scenario.timeline if _hits_all_replicas(entry))),
         stand_ins=tuple(Variables(scenario.file, options).decisive()) if options.stand_in_env else (),
@@ -79,6 +79,7 @@ def describe_application(result: RunResult, specs: WrittenSpecs) -> Application:
         addresses=_addresses(result, specs, entry_points.values()),
         guessed_needs={name: value for name, value in guessed_needs.items() if value},
         changing_needs={name: sorted(set().union(*sets) - sets[0].intersection(*sets)) for name, sets in needs.items()},
+        servers=tuple(name for name, role in roles(first).items() if role.is_server),
     )
 
 

@@ -27,7 +27,7 @@ def written_entries(scenario: Scenario) -> list[WrittenEntry]:
 
 
 def premises(scenario: Scenario, e: Expectation) -> set[int]:
-    """Return the positions of the entries that an expectation names, or whose requests or service it is about."""
+    """Return the positions of the entries that an expectation names, or whose requests, service or update it needs."""
     names = [time.entry for time in (e.after, e.from_, e.until) if time is not None and time.entry]
     names += [part.entry for part in (*flatten(e.target), *flatten(e.nodes)) if isinstance(part, TargetOf)]
     positions = {scenario.anchors.find(name).index for name in names}
@@ -39,9 +39,14 @@ def premises(scenario: Scenario, e: Expectation) -> set[int]:
             positions.add(pending[-1])
     for entry in scenario.timeline:
         creates_subject = entry.verb == "create" and entry.targets.get("create") == e.target
-        if creates_subject or (entry.verb == "request" and e.property == "lost"):
+        updates_subject = e.property == "update" and _may_update(entry, e.target)
+        if creates_subject or updates_subject or (entry.verb == "request" and e.property == "lost"):
             positions.add(entry.index)
     return positions
+
+
+def _may_update(entry: TimelineEntry, service: str) -> bool:
+    return entry.verb == "deploy" or (entry.verb in ("update", "rollback") and entry.targets[entry.verb] == service)
 
 
 def with_their_repairs(scenario: Scenario, history: EntryHistory, positions: Collection[int]) -> list[TimelineEntry]:

@@ -34,9 +34,12 @@ if TYPE_CHECKING:
 
     from swarmsim.analysis.checks.cause import Cause
     from swarmsim.analysis.checks.convergence.limits import TimeLimits
+    from swarmsim.analysis.checks.harms import Harm
     from swarmsim.analysis.checks.outcome import Judgement, Outcome
     from swarmsim.analysis.checks.verdict import Verdict
     from swarmsim.analysis.checks.violation import Violation
+    from swarmsim.analysis.data.stored_specs import StoredSpecs
+    from swarmsim.analysis.data.successions import Succession
     from swarmsim.analysis.history import History
     from swarmsim.analysis.history.outage_records import OutageRecord
     from swarmsim.analysis.invariants.observer import InvariantObserver
@@ -118,7 +121,7 @@ class Result:
         `kind` is `fault`, `x-sim`, `name`, `command`, `set`, `method`, `file`, `repeated`, `no-wait`, `unit`, `memory`,
         `program`, or `scenario` for a warning about the file itself. JSON reports have them under the key `unused`.
         """
-        has_no_hit = any(verdict.name == "timeline" for verdict in self.untested)  # that its faults hit nothing
+        has_no_hit = any(verdict.name == "timeline" for verdict in self.untested)  # it is about the faults
         hidden = (*UNTESTED, FAULT) if has_no_hit else UNTESTED
         return tuple({warning.subject: warning for warning in self._warnings if warning.kind not in hidden}.values())
 
@@ -180,7 +183,25 @@ class Result:
     def _with_duration(self, duration: Micros) -> History:
         return self.run_variant(self.scenario.copy_with(duration=duration), self.seed).history
 
-    @property
+    @cached_property
+    def stored_specs(self) -> StoredSpecs:
+        from swarmsim.analysis.data.stored_specs import StoredSpecs
+
+        return StoredSpecs(self.scenario, self.trace, self.cluster.store_recorder.written_specs, self.container_specs)
+
+    @cached_property
+    def successions(self) -> list[Succession]:
+        from swarmsim.analysis.data.successions import find_successions
+
+        return find_successions(self)
+
+    @cached_property
+    def harms(self) -> list[Harm]:
+        from swarmsim.analysis.judging.harm import apply_rules
+
+        return apply_rules(self)
+
+    @cached_property
     def container_specs(self) -> dict[str, ContainerSpec]:
         """The spec of every container that was started, by task ID."""
         return {task: spec for engine in self.cluster.engines.values() for task, spec in engine.started_specs.items()}
@@ -216,7 +237,7 @@ class Result:
         if self.has_crash_point or self.early_violations or self.why_skipped:
             return []
         early = [item for item in self.unused_in_run if item.kind == CONDITION]
-        missed = find_missed(self.scenario, self.history, self.decided, early)
+        missed = find_missed(self, self.decided, early)
         idle = self.command_verdict if self.has_idle_controller else None
         return list(untested_verdicts(self.scenario, self.decided, [*self._without_effect, *missed], idle))
 

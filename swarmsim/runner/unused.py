@@ -33,7 +33,7 @@ from swarmsim.analysis.checks.warnings import (
 )
 from swarmsim.api.behaviour import DEFAULT_JOB_RUN_TIME, SERVE_READERS, settings_for_image
 from swarmsim.api.grouping import group_by, group_pairs
-from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob, is_within
+from swarmsim.api.specs import DEFAULT_BEHAVIOUR, ContainerBehaviour, ContainerSpec, GlobalJob, ReplicatedJob
 from swarmsim.components.call_counts import CallCounts, is_never_called, never_called, without_unit
 from swarmsim.components.invariant import Invariant
 from swarmsim.scenario.compose.measured import measured_in_use
@@ -250,7 +250,7 @@ def _reads(act: str, spec: ContainerSpec, key: str, value: Any) -> bool:
         return False
     if key in ("paths", "missing", "shared"):
         paths = value if key == "shared" else [path for _, node_paths in value for path in node_paths]
-        return any(is_within(mount.source, paths) for mount in spec.mounts)
+        return any(mount.is_among(paths) for mount in spec.mounts)
     return act == value if key == "fail" else True  # `fail` names the act that fails
 
 

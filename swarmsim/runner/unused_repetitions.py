@@ -1,14 +1,17 @@
-"""Warns where the bare name of a repeated entry means only its first repetition (docs/scenarios.md#repeated-entries).
+"""Finds where the bare name of a repeated entry means only its first repetition (docs/scenarios.md#repeated-entries).
 
 The name follows the repetitions only in an expectation's `after`, in a `.target` beside such an `after`, and within a
 runbook. Any other `.target` *missed* if later repetitions hit further nodes, unless the file names those repetitions
 for the same purpose: in entries with the same verb, or in expectations about the same property.
+
+Such a use makes the run UNKNOWN, and so does a time, except for `from`, which covers the later repetitions too. The
+other uses only warn.
 """
 
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from swarmsim.analysis.checks.warnings import EXPECTATION, REPEATED, Unused
+from swarmsim.analysis.checks.warnings import EXPECTATION, ONLY_FIRST, REPEATED, Unused
 from swarmsim.scenario.language.selectors import SelectorList, TargetOf, flatten
 from swarmsim.scenario.language.time_refs import TimeRef
 from swarmsim.text import join_and
@@ -28,12 +31,12 @@ class _Reference(NamedTuple):
 
 
 def unused_repetitions(scenario: Scenario, targets: Targets) -> Iterator[Unused]:
-    """Yield a warning for each use of a bare name. Those that missed come last, and so replace the others."""
+    """Yield each use of a bare name. Those that left out nodes come first."""
     if not any(entry.repeats for entry in scenario.timeline):
         return
     references = dict.fromkeys(_references(scenario))
     named = {(reference.text, reference.purpose) for reference in references}
-    missed = []
+    missed, later = [], []
     for key, text, line, purpose in references:
         name, dot, suffix = text.partition(".")
         labels = scenario.anchors.repetitions(name)
@@ -49,10 +52,12 @@ def unused_repetitions(scenario: Scenario, targets: Targets) -> Iterator[Unused]
             if e is not None:
                 missed.append(Unused(EXPECTATION, e.text, f"`{text}` is only the first, and {reason}", line))
             else:
-                missed.append(Unused(REPEATED, f"{key}: {text}", f"it {reason}", line))
-        else:
-            yield Unused(REPEATED, f"{key}: {text}", f"the last is `{labels[-1]}`; {advice}", line)
-    yield from missed
+                missed.append(Unused(ONLY_FIRST, f"{key}: {text}", f"it {reason}", line))
+            continue
+        has_others = all((f"{label}{dot}{suffix}", purpose) in named for label in labels[1:])
+        kind = REPEATED if has_others or suffix == "target" or key == "from" else ONLY_FIRST
+        later.append(Unused(kind, f"{key}: {text}", f"the last is `{labels[-1]}`; {advice}", line))
+    yield from (*missed, *later)
 
 
 def _references(scenario: Scenario) -> Iterator[_Reference]:

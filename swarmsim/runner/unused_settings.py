@@ -15,7 +15,6 @@ from pydantic import BaseModel
 from swarmsim.analysis.checks.warnings import SETTING, Unused
 from swarmsim.api.states import UpdateState
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.compose.origin import accepted_findings, declared_role
 from swarmsim.scenario.language.schema import COMPOSE_KEYS
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.trace.events import RestartRefused, RestartScheduled, ServiceChanged
@@ -92,11 +91,7 @@ def _content(scenario: Scenario) -> Any:
     rest = {key: value for key, value in scenario.data.items() if key not in resolved_keys and value not in (None, [])}
     stack = scenario.data.get("stack")
     options = {k: v for k, v in stack.items() if k not in ("file", "set")} if isinstance(stack, Mapping) else {}
-    # These are in no spec, but decide whether a design is safe for its data.
-    roles = [
-        (declared_role(scenario.stack, name), accepted_findings(scenario.stack, name)) for name in scenario.services
-    ]
-    return _plain([scenario.cluster, scenario.hosts, scenario.seed, objects, rest, options, roles])
+    return _plain([scenario.cluster, scenario.hosts, scenario.seed, objects, rest, options])
 
 
 def _plain(value: Any) -> Any:

@@ -63,7 +63,7 @@ class Application(NamedTuple):
     short_names: Mapping[str, str] = {}  # of the services, as `needs` takes them
     on_all_replicas: tuple[str, ...] = ()  # the names of the faults that hit every replica, however many there are
     unnamed_stores: tuple[PathStep, ...] = ()  # no service is known to need these, but one probably does
-    jobs: tuple[str, ...] = ()  # the services that have the role of a job, and so need not stay up
+    jobs: tuple[str, ...] = ()  # the jobs and one-off tasks, which need not stay up
     stand_ins: tuple[str, ...] = ()  # the unset variables whose stand-in values decide what runs, or where
     unsafe_data: Mapping[str, str] = {}  # of a long run, by service: a clause such as `db splits its data`
     #: By service: each time at which its spec was written, with the entry points' ports and routes that the spec has.
@@ -73,6 +73,7 @@ class Application(NamedTuple):
     standbys: tuple[str, ...] = ()  # the stores that only copy from another
     all_starts_without_data: Mapping[str, list[Micros]] = {}  # by service, however little the data matters
     changing_needs: Mapping[str, list[str]] = {}  # by service: what is on its path in only some of the stack files
+    servers: tuple[str, ...] = ()  # the services that are known not to be meant to end
 
     def with_unnamed_stores(self, path: RequestPath) -> RequestPath:
         """Add the stores that the path may need. A store's own port needs no other store."""

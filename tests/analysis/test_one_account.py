@@ -95,7 +95,7 @@ def test_run_why_survive_and_plan_give_the_same_time_down_and_the_same_reason(
     history, trial = result.history, Trial(RunSpec("generated"), seed)
     judge_trial(trial, result, Policy())
     stack = Specs(services=tuple(result.scenario.services.values()))
-    planned = _measure(Setup({}, stack, stack, False, {}), history, Rollout(seed)).impacts
+    planned = _measure(Setup({}, stack, stack, False, {}), result, Rollout(seed)).impacts
 
     reported = RunRecord.of(RunSpec("generated"), result).to_json()["downtime"]["web"]
     for impact in (trial.impacts["web"], planned["web"]):

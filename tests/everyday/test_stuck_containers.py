@@ -17,7 +17,7 @@ SIGTERM = 21
 
 
 def alone(*timeline: dict[str, Any], more: dict[str, Any] | None = None, **settings: Any) -> Result:
-    db = service(more={"volumes": ["data:/data"], **(more or {})}, stop="2s")
+    db = service(more={"volumes": ["data:/data"], **(more or {})}, stop="2s", accept="two-writers")
     return run({"db": db}, *timeline, cluster={"managers": 1}, volumes={"data": {}}, **settings)
 
 

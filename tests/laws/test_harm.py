@@ -21,11 +21,6 @@ CLIENT_START, CLIENT_END = 8, 98
 #: The words with which the last line names each kind of impact, from the worst to the least.
 WORDS = ["without its data", "ends with", "was unreachable", "was down", "lost [1-9]"]
 RANK = {"down": 3, "requests": 4}
-#: The seeds for which the product breaks the law, and how.
-KNOWN_FAULTS = dict.fromkeys(
-    (32, 44, 66, 117, 124, 181, 208, 256, 268, 290, 293, 299),
-    "a full last line keeps details of its answer or a count of warnings, and drops an outage or lasting harm",
-)
 
 
 def generate(seed: int) -> Data:
@@ -103,7 +98,7 @@ def names_outage(service: str, last_line: str) -> bool:
 
 
 @pytest.mark.parametrize("seed", nightly.first(12, range(20, 320)))
-def test_the_last_line_hides_no_temporary_harm(seed: int, request: pytest.FixtureRequest) -> None:
+def test_the_last_line_hides_no_temporary_harm(seed: int) -> None:
     data = generate(seed)
     result = swarmsim.run(swarmsim.Scenario(**data))
 
@@ -112,8 +107,6 @@ def test_the_last_line_hides_no_temporary_harm(seed: int, request: pytest.Fixtur
     assert not (result.passed and has_lost_requests(data, result)) or is_named("requests", last_line), last_line
     exits = (recorded.event for recorded in result.trace.of(ContainerExited))
     assert not (result.passed and any((e.service, e.why) == ("queue", "exited") for e in exits))
-    if seed in KNOWN_FAULTS:
-        request.applymarker(pytest.mark.xfail(reason=KNOWN_FAULTS[seed], raises=AssertionError, strict=True))
     for service in ("api", "db"):
         assert not was_down(service, result) or names_outage(service, last_line), last_line
 

@@ -85,9 +85,6 @@ def test_a_later_fault_does_not_change_the_verdict_on_an_outage_that_has_ended(s
         assert not followed.passed
 
 
-@pytest.mark.xfail(
-    strict=True, reason="a fault on a worker counts as a test of the leader if the node is promoted later"
-)
 def test_a_later_promotion_does_not_make_an_earlier_fault_a_test_of_the_leader() -> None:
     crash = {"at": "10s", "name": "first", "crash": "w1", "for": "5s"}
     data = {"cluster": {"managers": 1, "workers": 1}, "expect": [{"leader": "any", "within": "10s", "after": "first"}]}

@@ -72,7 +72,7 @@ def test_a_fault_that_missed_is_harmless_if_another_tests_the_expectation() -> N
     assert (result.state, result.unused) == ("PASS", ())
 
 
-@pytest.mark.parametrize("later", [{"kill": "db"}, {"crash": "m1", "for": "3s"}], ids=str)
+@pytest.mark.parametrize("later", [{"kill": "db"}, {"crash": "node running db.1", "for": "3s"}], ids=str)
 @pytest.mark.parametrize("expect", [RESTORED, {"service": "db", "running": 1, "within": "30s"}], ids=str)
 def test_a_later_fault_does_not_test_what_is_expected_after_an_earlier_one(expect: Data, later: Data) -> None:
     timeline = [{"at": "10s", "name": "first", "crash": "w2"}, {"at": "15s", "name": "second", **later}]
@@ -110,11 +110,16 @@ def test_a_smooth_release_tests_its_own_service(updated: str, state: str) -> Non
     assert (result.state, result.unused, result.outages["db"]) == (state, (), [])
 
 
-@pytest.mark.parametrize(("nodes", "state"), [("leader", "PASS"), (["m2", "m3"], "PASS"), ("m2", "UNKNOWN")], ids=str)
-def test_a_lost_leader_or_quorum_tests_every_service(nodes: Any, state: str) -> None:
+@pytest.mark.parametrize("nodes", ["leader", ["m2", "m3"], "m2"], ids=str)
+@pytest.mark.parametrize(
+    ("expect", "state"),
+    [(RESTORED, "UNKNOWN"), (RESTORED | {"restored_within": "0s"}, "PASS"), ({"service": "db", "running": 1}, "PASS")],
+    ids=str,
+)
+def test_a_lost_manager_tests_that_a_service_stays_well_but_no_recovery(nodes: Any, expect: Data, state: str) -> None:
     fault = {"at": "10s", "crash": nodes, "for": "20s"}
 
-    assert run(RESTORED, fault, cluster=THREE_MANAGERS, services={"db": SERVICES["db"]}).state == state
+    assert run(expect, fault, cluster=THREE_MANAGERS, services={"db": SERVICES["db"]}).state == state
 
 
 @pytest.mark.parametrize(

@@ -138,7 +138,10 @@ def test_a_run_waits_for_the_scaling_of_a_service_with_a_run_time(replicas: int,
 def test_a_run_waits_for_the_drain_of_a_service_with_a_run_time(
     period: Data, state: str, run_time: str, at: str
 ) -> None:
-    x_sim, expect = {"run": run_time, "start": "20s"}, [{"service": "web", "running": 4, **period}]
+    x_sim, expect = (
+        {"run": run_time, "start": "20s", "accept": "crash-loop"},
+        [{"service": "web", "running": 4, **period}],
+    )
 
     assert run({"replicas": 4}, {"at": at, "drain": "w1"}, x_sim=x_sim, expect=expect, strict=False).state == state
 

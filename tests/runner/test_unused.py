@@ -124,7 +124,7 @@ def test_value_set_by_an_update_is_not_used_by_the_old_containers() -> None:
 
 
 def test_every_x_sim_key_has_a_rule() -> None:
-    only_for_advice = {"uses", "like", "data", "upgrade"}
+    only_for_advice = {"uses", "like", "data", "upgrade", "role", "accept"}
 
     assert set(READ_BY) == set(ContainerBehaviour.__slots__) - only_for_advice
 

@@ -12,7 +12,6 @@ import swarmsim
 from swarmsim.api.behaviour import SETTINGS
 from swarmsim.errors import ScenarioError
 from swarmsim.scenario.compose.editor_schema import x_sim_keys
-from swarmsim.scenario.compose.findings import SURVIVE_KEY_PARSERS
 from swarmsim.scenario.compose.reader import parse_yaml, read_yaml
 from swarmsim.scenario.deployment import stacks
 from swarmsim.scenario.files.file_kinds import TOP_KEYS
@@ -131,7 +130,7 @@ def test_the_schema_has_the_keys_that_the_loader_reads() -> None:
     assert validator().schema["properties"].keys() == set(TOP_KEYS)
     assert STACK_KEYS.keys() == {*stacks._KEYS, "services"}
     assert {*ENTRY_KEYS, "kill"} == {*entries.entry_keys("kill"), "live"}
-    assert x_sim_keys().keys() == {*SETTINGS, *SURVIVE_KEY_PARSERS, "measured"}
+    assert x_sim_keys().keys() == {*SETTINGS, "measured"}
 
 
 def test_every_key_outside_faults_and_steps_has_a_description() -> None:

@@ -160,26 +160,28 @@ FLAPPING = {"at": "10s", "crash": "w1", "for": "20s", "times": 2, "every": "1m"}
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("repeated", "use", "kinds"),
+    ("repeated", "use", "state"),
     [
-        (ROLLING, {"at": "1m", "drain": "crash.target"}, ["repeated"]),
-        (ROLLING, {"at": "1s", "when": {"node": "crash.target", "state": "down"}, "drain": "w3"}, ["repeated"]),
-        (FLAPPING, {"node": "crash.target", "state": "ready"}, ["repeated"]),
-        (ROLLING, {"node": ["crash.target", "crash-2.target"], "state": "ready"}, ["repeated"]),
-        (ROLLING, {"at": "crash.end", "drain": "w3"}, ["repeated"]),
-        (ROLLING, {"node": "w3", "state": "ready", "until": "crash"}, ["repeated"]),
-        (ROLLING, {"at": "crash-1.end", "drain": "crash-1.target"}, []),
-        (ROLLING, {"node": "crash.target", "state": "ready", "within": "15s", "after": "crash.end"}, []),
+        (ROLLING, {"at": "1m", "drain": "crash.target"}, "UNKNOWN"),
+        (ROLLING, {"at": "1s", "when": {"node": "crash.target", "state": "down"}, "drain": "w3"}, "UNKNOWN"),
+        (FLAPPING, {"node": "crash.target", "state": "ready"}, "warning"),
+        (ROLLING, {"node": ["crash.target", "crash-2.target"], "state": "ready"}, "warning"),
+        (ROLLING, {"at": "crash.end", "drain": "w3"}, "UNKNOWN"),
+        (ROLLING, {"node": "w3", "state": "ready", "until": "crash"}, "UNKNOWN"),
+        (ROLLING, {"at": "crash-1.end", "drain": "crash-1.target"}, "PASS"),
+        (ROLLING, {"node": "crash.target", "state": "ready", "within": "15s", "after": "crash.end"}, "PASS"),
     ],
 )
-def test_a_bare_name_gets_a_warning(repeated: dict[str, Any], use: dict[str, Any], kinds: list[str]) -> None:
+def test_a_bare_name_is_unknown_if_it_leaves_out_a_repetition_that_matters(
+    repeated: dict[str, Any], use: dict[str, Any], state: str
+) -> None:
     entries, expect = ([use], []) if "at" in use else ([], [use])
 
     result = swarmsim.run(scenario(repeated, *entries, expect=expect, strict=True))
 
-    assert [warning.kind for warning in result.unused] == kinds
-    assert all("crash-1" in warning.text and "for_each" in warning.text for warning in result.unused)
-    assert result.passed
+    remarks = [*(warning.text for warning in result.unused), *(verdict.seen for verdict in result.untested)]
+    assert ("warning" if result.passed and result.unused else result.state) == state
+    assert all("crash-1" in text and "for_each" in text for text in remarks)
 
 
 def test_an_expectation_whose_bare_name_leaves_out_nodes_is_untested() -> None:

@@ -5,7 +5,7 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from swarmsim.scenario.compose.findings import Cause
+from swarmsim.api.findings import Cause
 from tests.advice.survive.conftest import STATELESS, Survive, on
 from tests.advice.why.dumps import save_dump
 from tests.support.command import Command

@@ -78,9 +78,10 @@ def test_the_verdict_is_reported(name: str, command: Command, golden: Callable[[
 
 
 def test_a_failure_case_has_a_verdict_of_its_own(command: Command) -> None:
-    Path("site.yml").write_text("services: {db: {image: 'postgres:16'}}")
+    db = "{image: 'postgres:16', volumes: ['rows:/var/lib/postgresql/data']}"  # it only may move to the other node
+    Path("site.yml").write_text(f"services: {{db: {db}}}\nvolumes: {{rows: {{}}}}")
 
-    ran = command("run site.yml --managers 1 --workers 0 --failure update --out ''")
+    ran = command("run site.yml --managers 1 --workers 1 --failure update --out ''")
 
     assert ran.code == 1
     assert "FAIL: survives update" in ran.out

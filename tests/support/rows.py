@@ -1,6 +1,6 @@
 """Reads the rows of a printed timeline."""
 
-from swarmsim.analysis.report.lost_data import find_missing_data
+from swarmsim.analysis.data.lost_data import find_missing_data
 from swarmsim.analysis.report.timeline.table import timeline_lines
 from swarmsim.runner.result import Result
 

@@ -13,7 +13,8 @@ SHRINK = "shrink db.yml --failure update --set checks=invariants"
 
 @pytest.fixture(autouse=True)
 def stack(command: Command) -> None:
-    Path("db.yml").write_text("services: {db: {image: 'postgres:16'}}")
+    db = "{image: 'postgres:16', volumes: ['rows:/var/lib/postgresql/data'], x-sim: {starts_on: w1}}"
+    Path("db.yml").write_text(f"services: {{db: {db}}}\nvolumes: {{rows: {{}}}}")
 
 
 def test_the_python_tools_see_the_lost_data() -> None:

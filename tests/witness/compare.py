@@ -135,10 +135,11 @@ def _answers_with_nothing_happens(names: set[str], spec: Keys, result: swarmsim.
     spec = spec | {"expect": expect}
     result = swarmsim.run(swarmsim.Scenario(**spec), gossip=False)
     results = [answer for n in positions for answer in _answers_on(expect[n], result.verdicts[n], spec, result, seen)]
-    return [
-        *results,
-        Answer("what is still untested", [verdict.name for verdict in result.untested], [], form="tested"),
-    ]
+    repeated = {entry["name"] for entry in spec["timeline"] if entry.keys() & {"times", "parallel"}}
+    bare = (str(keys[key]).split()[0] for keys in expect for key in ("from", "until", "at", "after") if key in keys)
+    names_only_the_first = any(time.removesuffix(".end") in repeated for time in bare)
+    untested = [verdict.name for verdict in result.untested if verdict.name != "timeline" or not names_only_the_first]
+    return [*results, Answer("what is still untested", untested, [], form="tested")]
 
 
 def _answers_on(expect: Keys, verdict: Any, spec: Keys, result: swarmsim.Result, seen: Observed) -> list[Answer]:
@@ -267,7 +268,7 @@ def main(seeds: str) -> int:
             print(json.dumps(compared_run(seed)[0]))
         results = answers(seed)
         for answer in results:
-            counts[answer.form][answer.naive] += 1
+            counts[answer.form][str(answer.naive)] += 1
         excused.update({answer.exception for answer in results if answer.product != answer.naive} - {""})
         for line in disagreements(seed, results):
             different += 1

@@ -38,6 +38,7 @@ def measures(service: str, seen: Observed, routed: bool = False) -> Mapping[str,
     for start, end in spans:
         empty = [(max(start, m.time), min(end, until)) for m, until in steps if not m.answers]
         down = _merged([(since, until) for since, until in empty if since < until])
+        down = [(since, until) for since, until in down if until != _usual_first_start(service, seen)]
         edges = [start, *(edge for part in down for edge in part), end]
         others = [until - since for since, until in zip(edges[::2], edges[1::2], strict=True)]
         totals["down"] += sum(until - since for since, until in down)
@@ -77,6 +78,18 @@ def without_absent_nodes(service: str, seen: Observed, routed: bool) -> tuple[li
         if not is_excused and any(start <= time < end for start, end in spans):
             parts.append((parts.pop()[0] if parts and parts[-1][1] == time else time, until))
     return parts, returns
+
+
+@lru_cache(maxsize=8)
+def _usual_first_start(service: str, seen: Observed) -> int | None:
+    """Return when the service first answered, unless an entry came earlier, or all that answered had been held up."""
+    first = next((census for census in censuses(service, seen) if census.answers), None)
+    if first is None or any(entry.began < first.time for entry in seen.actions()):
+        return None
+    _, interrupted = _interrupted_starts(service, seen, routed=False)
+    tasks = {task.id: task for _, sample in seen.during(0, first.time) for task in sample.store.tasks}
+    held_up = {replica_of(tasks[task]) for task in interrupted if task in tasks}
+    return first.time if any(replica_of(tasks[task]) not in held_up for task in first.working) else None
 
 
 def _steps(service: str, seen: Observed, end: int, routed: bool) -> list[tuple[ServiceState, int]]:
@@ -125,7 +138,7 @@ def _states(service: str, seen: Observed, routed: bool) -> list[ServiceState]:
     history = censuses(service, seen, routed)
     losses = {now.time for before, now in pairwise(history) if before.up - now.up}
     losses |= {now.time for before, now in pairwise(history) if _returns_empty(service, before, now, seen)}
-    losses |= _interrupted_starts(service, seen, routed)
+    losses |= _interrupted_starts(service, seen, routed)[0]
     states = []
     for time in sorted(time for time in losses.union(census.time for census in history) if time <= seen.end):
         census = history[bisect_right(history, time, key=lambda census: census.time) - 1]
@@ -168,8 +181,8 @@ def _requests(service: str, seen: Observed) -> tuple[dict[str, int], set[int]]:
     return requested, overdue
 
 
-def _interrupted_starts(service: str, seen: Observed, routed: bool) -> set[int]:
-    """Return the times at which something got in the way of a task that had never worked."""
+def _interrupted_starts(service: str, seen: Observed, routed: bool) -> tuple[set[int], set[str]]:
+    """Return the times at which something got in the way of a task that had never worked, and those tasks."""
     requested, results = _requests(service, seen)
     history = {census.time: census for census in censuses(service, seen)}
     times = {*history, *seen.off, *(time + 2 * SECOND for time in requested.values())}
@@ -201,7 +214,7 @@ def _interrupted_starts(service: str, seen: Observed, routed: bool) -> set[int]:
         starting = {task.id for task in tasks if task.desired in MEANT_TO_RUN}
         running = {container.task for container in sample.containers}
         assigned |= {task.id for task in tasks if task.node}
-    return results
+    return results, interrupted
 
 
 def _is_interrupted(task: Task, sample: Sample, away: set[str], age: int) -> bool:

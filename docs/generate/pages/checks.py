@@ -64,14 +64,33 @@ HARM_RULES = """\
   all.
 - A count accepts harm only if it covers the end of the run, has no `nodes` or `per`, and is more than an upper limit
   such as `..1`.
-- Harm to data counts if [`survive`](../survive.md#errors-and-warnings) would call it an error.
-- A finished one-off task is no harm, nor is a container that exits with 0 and will be started again. A global
-  service needs no replica on a node that is DOWN.
+- `x-sim.accept` counts if it is in the service's spec when the harm begins, or in a later one. Docker's client drops
+  `x-sim`, so give a service that a program creates a label such as `x-sim.accept=empty-volume`.
+- [Data](findings.md#data-that-matters) is followed by its volume or path, also from one service to another. Replicas
+  that share files, a cache, and data about which nothing is known come to no harm.
+- A container that exits with 0 is no harm if it is a finished one-off task, or will be started again and is no
+  server. A global service needs no replica on a node that is DOWN.
+- In a stack or an imported swarm, a service with `condition: none` is a one-off task, unless it has a port, a route,
+  a role, or the command of a known server or queue worker.
 - The run waits for a version's first crash if that is due within ten minutes, and for routes that gossip is about to
   restore. If `duration` cuts off that wait or the fault, the verdict is UNKNOWN.
 - It is also UNKNOWN if you gave no nodes, and other nodes might have avoided the harm.
 - A FAIL for other harm also states such doubtful harm, and prints the lines that accept both.
-- Harm does not change the [outcome](../checks.md#outcomes)."""
+- A verdict's time is when its harm began. The [outcome](../checks.md#outcomes) of its run is never "recovered".
+- The additional failure cases of `survive` only warn, unless you ask for them with `--failure` or `--fail-on`.
+
+## What tests an expectation
+
+An entry has *affected* a service if it changed its spec, hit one of its tasks or a node that had one, drained such a
+node, or caused an outage. An update to the same spec and a scale to the same number have not.
+
+- An expectation of a recovery or an update needs an entry that affected its own service. With `after`, only that
+  entry counts, and an update must be under way then or later.
+- An expectation that a service stays well is also tested by an entry that affected a service that it needs, another
+  service of `expect`, or a manager.
+- An entry on a node that the expectation names tests both kinds.
+
+These rules do not apply to a file without entries."""
 
 HELD_RULES = """\
 ## Conditions that already held

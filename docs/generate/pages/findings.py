@@ -5,8 +5,8 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from swarmsim.advice.findings import kinds
 from swarmsim.advice.findings.kinds import OF_PLAN, Trait, has_trait
+from swarmsim.api.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.catalogue import Keeps, KnownImage, catalogue
-from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.survival.failure_cases import KINDS, MAX_SAMPLED_NODES, FailureKind
 from swarmsim.scenario.workload.roles import DESCRIPTIONS
 from ..markdown import table
@@ -58,9 +58,6 @@ only for a service that is known to keep running, which means one of the followi
 - Its file says `condition: any`, and it has several replicas or a health check. This does not count for a job, or
   with a restart delay of a minute or more.
 
-A restart policy that gives up is an error only for a service that declares a role other than `job`, runs a known
-server, or has a port or route.
-
 In `survive`, accepting `two-writers` does not cover `split-data`, although both findings can come from a second
 replica of a database."""
 
@@ -91,7 +88,8 @@ defaults, and report `protection-lost`:
 | `failure_action` | `rollback` → `pause` → `continue` |
 
 Jobs, services that are removed or scaled to 0, and a change to `global` lose nothing. Nor does a change that
-swarmsim advises, such as `stop-first` for a database. `x-sim: {accept: protection-lost}` accepts every row for a
+swarmsim advises, such as `stop-first` for a database, or that of a setting without an effect, such as `delay` with one
+replica. `x-sim: {accept: protection-lost}` accepts every row for a
 service."""
 
 PRESENT_STATE = """\
@@ -186,13 +184,13 @@ def _data() -> Iterator[str]:
     yield (
         "For these images, only a mount that covers the data folder keeps the data. If the image declares a volume, "
         "Docker puts an anonymous volume there even if you mount a folder above it. Configuration files are not read, "
-        "so it is only a warning if one could name another of the service's mounts. So is a mount within the data "
-        "folder, unless the program is known to need files outside that mount. Any other database is assumed to "
+        "so the verdict is UNKNOWN if one could name another of the service's mounts. A mount within the data "
+        "folder does not keep the files beside it. Any other database is assumed to "
         "keep its data on the volumes that it has, and the report lists it as not checked."
     )
     yield (
         "The folders and volumes were checked for one version, in the linked files, and other versions are assumed to "
-        "be the same. A row that was not checked gives at most a warning. For your own image, write `like`, `data` or "
+        "be the same. A row that was not checked gives at most UNKNOWN. For your own image, write `like`, `data` or "
         "`upgrade` in [`x-sim`](scenario-keys.md#x-sim). With `like`, its tags are read as versions of that program. "
         "Write tags such as `17.1`, because a bare `17` may be a build number, for which `plan` only warns."
     )

@@ -183,8 +183,7 @@ def _timeline_rules() -> Iterator[str]:
     yield (
         "Suppose that a repeated entry is called `flap`. In an expectation with `after: flap` or `after: flap.end`, "
         "`flap.target` means the nodes of the repetition that is being judged. Everywhere else, `flap` means only the "
-        "first repetition, and gets a warning. A strict run fails if `flap.target` then leaves out nodes that other "
-        "repetitions hit."
+        "first repetition, which makes the run UNKNOWN. Write `flap-1` if you mean that one."
     )
     yield "A repetition that falls after `duration` makes the run UNKNOWN."
     yield RUNBOOK_RULES

@@ -12,5 +12,5 @@ timeline:
   - {at: 15s, crash: w1, for: 2s}
   - {at: 16s, when: {event: SecretsHeld, node: w1, secrets: [live]}, label: w1, labels: {secrets: live}}
 expect:
-  - {service: job, state: complete, tasks: 1}
+  - {service: job, state: complete, tasks: 1, nothing_happens: true}
   - {node: w1, labels: {secrets: live}, at: 60s}

@@ -12,5 +12,5 @@ configs:
 timeline:
   - {at: 10s, remove: www}
 expect:
-  - {service: slow, running: 1, at: 30s}
-  - {service: slow, started: 1}
+  - {service: slow, running: 1, at: 30s, nothing_happens: true}
+  - {service: slow, started: 1, nothing_happens: true}

@@ -7,5 +7,5 @@ services:
 timeline:
   - {at: steady + 1s, update: www, image: app:1, with_registry_auth: true}
 expect:
-  - {service: www, started: 1}
-  - {service: www, running: 1, from: steady, until: update + 10s}
+  - {service: www, started: 1, nothing_happens: true}
+  - {service: www, running: 1, from: steady, until: update + 10s, nothing_happens: true}

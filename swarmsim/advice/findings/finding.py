@@ -106,6 +106,8 @@ class Finding:
     #: If several shapes were judged: the nodes of each on which it was looked for, with its level there or else None.
     tried_on: tuple[tuple[str, Level | None], ...] = ()
     is_folded: bool = False  # it holds only on a less likely shape, and does not fail the command
+    is_doubt: bool = False  # an error that rests on one guess, so that it makes the verdict UNKNOWN instead of FAIL
+    is_accepted: bool = False  # by the file, which has made it a note
     stays_down: bool = False  # a service is down until somebody acts, so it is named even without `--all`
     subject: str = ""  # tells apart the findings of one rule on the same services, such as by a volume's name
     basis: Basis = Basis.NOT_KNOWN

@@ -7,11 +7,19 @@ from collections.abc import Sequence
 
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.shapes import describe_nodes, one_node_options
-from swarmsim.text import join_and
+from swarmsim.text import join_and, verdict_word
 from .finding import Finding, counts
 
-#: The remark in the last line for the verdict UNKNOWN.
-DEPENDS_ON_NODES = "the verdict depends on your nodes"
+
+def verdict_of(exit_code: int, depends_on_nodes: bool, doubts: Sequence[bool]) -> tuple[str, str]:
+    """Return the state, and why it is UNKNOWN. `doubts` says for each error that fails whether it rests on a guess."""
+    if depends_on_nodes or (doubts and all(doubts)):
+        return "UNKNOWN", f"the verdict depends on {'your nodes' if depends_on_nodes else 'a guess'}"
+    return verdict_word(exit_code), ""
+
+
+def how_to_accept(cause: str) -> str:
+    return f"If it does no harm, write x-sim: {{accept: {cause}}}."
 
 
 def why_unknown(failing: Sequence[Scenario], passing: Sequence[Scenario]) -> list[str]:

@@ -7,9 +7,9 @@ from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import Any, NamedTuple
 
+from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.api.specs import DEFAULT_MONITOR, NO_RESOURCES, Resources
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.workload.data_layout import data_layout
 from swarmsim.scenario.workload.data_risks import RiskKind, data_risks
 from swarmsim.scenario.workload.facts import ServiceFacts
@@ -141,6 +141,11 @@ def _now_covers_all(old_limit: int, old: Settings, new_limit: int, new: Settings
     return 0 < old_limit < old.replicas and new.replicas > 1 and not 0 < new_limit < new.replicas
 
 
+def _delay_matters(own: Settings) -> bool:
+    """Docker watches a new task for at least the delay, so that also gives a rollback more time."""
+    return 0 < own.parallelism < own.replicas or (own.failure_action == "rollback" and own.delay >= own.monitor)
+
+
 def _no_longer(singular: str, plural: str, rest: str) -> Predicate:
     return Predicate(f"no longer {singular}", f"no longer {plural}", rest)
 
@@ -163,7 +168,7 @@ PROTECTIONS = (
         "deploy.placement.preferences",
         _no_longer("spreads its", "spread their", "replicas by a label"),
         lambda own: count_of(own.preferences, "label"),
-        lambda old, new: new.preferences < old.preferences,
+        lambda old, new: new.preferences < old.preferences and min(old.replicas, new.replicas) > 1,
         lambda facts: facts.replicas is not None,
     ),
     Protection(
@@ -217,13 +222,15 @@ PROTECTIONS = (
         "deploy.update_config.delay",
         Predicate("now waits", "now wait", "for a shorter time after each step of an update"),
         lambda own: format_duration(own.delay),
-        lambda old, new: new.delay < old.delay,
+        lambda old, new: (
+            new.delay < old.delay and _delay_matters(old) and _delay_matters(new._replace(delay=old.delay))
+        ),
     ),
     Protection(
         "deploy.update_config.monitor",
         Predicate("is", "are", "now watched for a shorter time after an update"),
         lambda own: format_duration(own.monitor),
-        lambda old, new: new.monitor < old.monitor,
+        lambda old, new: new.monitor < old.monitor and old.failure_action != "continue",
     ),
     Protection(
         "deploy.update_config.failure_action",

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from swarmsim.scenario.compose.findings import Category, Cause
+from swarmsim.api.findings import Category, Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.data_layout import data_layout
 from swarmsim.scenario.workload.roles import roles

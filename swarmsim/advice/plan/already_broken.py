@@ -11,10 +11,10 @@ from functools import partial
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.advice.harm import judged
 from swarmsim.advice.why.diagnosis import Certainty, LiveFinding
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.present import CURRENT, Activity, ServiceNow
 from swarmsim.api.specs import Global, Placement, Replicated, RestartCondition
 from swarmsim.api.values import format_duration
-from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import Predicate, format_range, join_and, shell_quote

@@ -4,8 +4,8 @@ from collections.abc import Iterator, Sequence
 
 from swarmsim.advice.findings.finding import Finding
 from swarmsim.advice.findings.kinds import Trait, has_trait
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.specs import FailureAction, Global, Placement
-from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import join_and, shell_quote

@@ -6,20 +6,20 @@ from functools import partial
 
 from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.compose.convert import STAND_IN
-from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.data_layout import data_layout, expanded
 from swarmsim.scenario.workload.data_risks import (
     DataRisk,
     RiskKind,
     advice,
-    as_shared,
     data_risks,
     finds_its_data,
     first_mounts,
     masked_reason,
+    offer_to_share,
     sparing_minorities,
 )
 from swarmsim.scenario.workload.facts import ServiceFacts
@@ -154,7 +154,8 @@ def _risks(plan: Plan, old_name: str, name: str) -> list[DataRisk]:
         else:
             applies = starts or not risk.kind.is_about_nodes
         if applies and risk.old and risk.old.local_data and has_written_nothing(plan, old_name):
-            risks.append(risk._replace(doubt=risk.doubt or "The dump shows no container that has written there."))
+            doubt = "The dump shows no container that has written there."
+            risks.append(risk._replace(doubt=doubt) if risk.is_harm else risk)
         elif applies:
             risks.append(risk)
     return risks
@@ -176,9 +177,10 @@ def _describe_risks(plan: Plan, old: ServiceFacts, name: str, risks: list[DataRi
                 details.append(version.reason)
                 fix = _fix_for_other_version(version, kind)
         level: Level = "error"
-        if not first.is_certain:
+        if not first.is_harm:
             level = "note" if first.is_minor else "warning"
         report = partial(finding, plan, level, "empty-volume", subject=kind, basis=Basis(first.basis))
+        report = partial(report, is_doubt=first.is_harm and not first.is_certain)
         yield report(
             first.predicate, [name], _quotes(plan, name, first), details=map(plan.hide_variables, details), fix=fix
         )
@@ -189,8 +191,8 @@ def _remarks(plan: Plan, risk: DataRisk) -> Iterator[str]:
         return
     if risk.kind is RiskKind.OTHER_STORAGE and risk.new and is_relative(risk.new) and not is_relative(risk.old):
         yield f"A relative path starts from the folder of the stack file, {folder_of(plan.stack)}."
-    if risk.kind.is_about_nodes and risk.is_certain and (risk.old.type == "bind" or "labels" not in risk.old.options):
-        yield f"If all nodes mount the same storage there, say so with {as_shared(risk.old.source)}."
+    if risk.kind.is_about_nodes and risk.is_certain and (offer := offer_to_share(risk.old)):
+        yield offer
 
 
 def _quotes(plan: Plan, name: str, risk: DataRisk) -> Iterator[Excerpt]:
@@ -327,7 +329,7 @@ def _accepted_earlier(plan: Plan, old: ServiceFacts, new: ServiceFacts, risks: l
     risk = next((risk for risk in risks if risk.is_certain and risk.kind in moves), None)
     if risk is None or plan.running.files is None:  # a real swarm does not keep `x-sim`
         return
-    if "empty-volume" in origin.accepted_findings(plan.running.files, old.name):
+    if "empty-volume" in origin.x_sim_settings(plan.running.files, old.name).get("accept", ()):
         why = f"{capitalize_first(masked_reason(risk, plan.hide_variables))}."
         fix = "The old file accepts empty-volume too. If that was meant for an earlier deploy, remove it."
         report = partial(finding, plan, "warning", "unused-volume", subject="accepted", basis=Basis(risk.basis))

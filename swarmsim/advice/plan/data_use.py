@@ -4,18 +4,18 @@
 """
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 from functools import partial
 
 from swarmsim.advice.findings.finding import Basis, Finding, Level
+from swarmsim.api.findings import Cause
 from swarmsim.api.specs import is_within
-from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.workload.data_layout import DataLayout, data_layout
-from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind, advice, data_risks, masked_reason
+from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind, advice, data_risks, gets_old_files, masked_reason
 from swarmsim.scenario.workload.facts import ServiceFacts
+from swarmsim.scenario.workload.flaws import made_read_only
 from swarmsim.scenario.workload.images import refusing_row
 from swarmsim.scenario.workload.roles import roles
-from swarmsim.scenario.workload.storage import data_mounts, files_at, mount_at, share_files
+from swarmsim.scenario.workload.storage import files_at, mount_at
 from swarmsim.scenario.workload.versions import VersionRisk, minds_version, version_risk
 from swarmsim.text import Predicate, capitalize_first
 from .locations import about
@@ -29,14 +29,10 @@ _KEEP_THE_DATA = {
 
 
 def read_only(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[Finding]:
-    """Report a database that sees its old files, but cannot write them."""
-    if roles(plan.with_data)[old.name].store != "database" or new.has_volume:
-        return
-    if any(replace(mount, read_only=True) in new.container.mounts for mount in data_mounts(old.container)):
-        message = Predicate("cannot write its data", "cannot write their data")
-        why = "The deploy makes its data read-only."
+    if flaw := made_read_only(old.container, new):
         report = partial(about, plan, new.name, subject="read-only", basis=Basis.DOCKER)
-        yield report("error", "no-start", message, why, key="volumes", fix="Remove :ro.")
+        why, fix = "The deploy makes its data read-only.", f"{capitalize_first(flaw.advice)}."
+        yield report("error", "no-start", flaw.predicate, why, key="volumes", fix=fix)
 
 
 def risk_of_version(plan: Plan, old: ServiceFacts, name: str) -> VersionRisk | None:
@@ -64,7 +60,7 @@ def other_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Finding |
     risk = risk_of_version(plan, old, new.name)
     if risk is None or new.replicas == 0 == old.replicas:
         return None
-    if not _gets_old_files(data_layout(plan.with_data, old.name), data_layout(plan.after, new.name)):
+    if not gets_old_files(data_layout(plan.with_data, old.name), data_layout(plan.after, new.name)):
         return None
     if old.replicas == 0:
         reason = f"{risk.reason} The service is scaled to 0, so you may have converted the data already."
@@ -74,21 +70,6 @@ def other_version(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Finding |
     message = Predicate(f"{singular} not start on its old data", f"{plural} not start on their old data")
     report = partial(about, plan, new.name, subject="version", basis=Basis(risk.basis))
     return report(level, "no-start", message, risk.reason, key="image", fix=risk.advice)
-
-
-def _gets_old_files(old: DataLayout, new: DataLayout) -> bool:
-    """Return whether the new program comes across the files of the old one. A shared volume for dumps is not enough."""
-    if old.program is None or new.program is None or not (old.is_program_certain and new.is_program_certain):
-        return share_files(data_mounts(old.container), new.container.mounts)
-    old_mount = mount_at(old.container.mounts, old.program.path)
-    new_mount = mount_at(new.container.mounts, new.program.path)
-    if files_at(old_mount, old.program.path) & files_at(new_mount, new.program.path):
-        return True
-    if old_mount is None or new.program.setting or not new.program.volume:
-        return False
-    # PostgreSQL 18 has another default folder, but refuses to start if it sees old files elsewhere in its volume.
-    nearby = (mount for mount in new.container.mounts if is_within(mount.target, [new.program.volume]))
-    return share_files([old_mount], nearby)
 
 
 def restart_losses(layout: DataLayout) -> list[DataRisk]:

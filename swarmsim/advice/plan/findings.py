@@ -11,12 +11,12 @@ from swarmsim.advice.findings.finding import LEVELS, Basis, Finding, Fix, Level,
 from swarmsim.advice.findings.kinds import OF_PLAN
 from swarmsim.advice.findings.protections import PARALLELISM, Settings, lost_protections
 from swarmsim.advice.impact.services import Impact
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.present import CURRENT
 from swarmsim.api.specs import NO_RESOURCES, FailureAction, Replicated, UpdateOrder, monitor_period
 from swarmsim.api.values import format_duration
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
-from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.data_risks import RiskKind
 from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
 from swarmsim.scenario.workload.flaws import blocks_its_updates
@@ -28,6 +28,7 @@ from .changes import Action
 from .client import client_findings
 from .data import data_findings
 from .flaws import flaw_findings
+from .harms import harm_findings
 from .ignored import ignored_findings
 from .locations import CONSTRAINTS, ORDER, about, finding, quote, removing, restart_key, suggest
 from .planner import Plan
@@ -51,6 +52,7 @@ def all_findings(plan: Plan) -> list[Finding]:
             by_rule[rule] = list(rule(plan.with_crashing(names)))
     findings = chain(*by_rule.values())
     unsorted = list({(each.identity, each.message): each for each in findings}.values())
+    unsorted += harm_findings(plan, [*unsorted])
     unsorted += client_findings(plan, [*unsorted])
     return worst_first(sorted(unsorted, key=lambda finding: OF_PLAN.index(finding.code)))
 

@@ -4,8 +4,8 @@ import re
 from collections.abc import Iterator
 
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
+from swarmsim.api.findings import Cause
 from swarmsim.api.specs import ContainerSpec
-from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.workload.entry_points import addresses_in
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.flaws import (

@@ -5,6 +5,7 @@ from typing import Any
 
 from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level, Rank
+from swarmsim.advice.findings.folding import how_to_accept
 from swarmsim.advice.findings.kinds import KINDS, Trait, has_trait
 from swarmsim.advice.findings.ranking import rank_of
 from swarmsim.advice.harm import judged, removal_of
@@ -69,6 +70,7 @@ def finding(
     fix: Fix | str | None = None,
     subject: str = "",
     basis: Basis | None = None,
+    is_doubt: bool = False,
 ) -> Finding:
     """Return a finding about services, given by full name. It is only a note if all of them accept its rule.
 
@@ -77,9 +79,12 @@ def finding(
     `basis` is by default that of the rule.
     """
     names = (rule, "data") if has_trait(rule, Trait.ABOUT_DATA) else (rule,)
-    accepted = [origin.accepted_findings(plan.stack, service) for service in services]
-    if rule != "refused" and accepted and all(set(names) & set(listed) for listed in accepted):
+    accepted = [plan.sent[name].task.container.behaviour.accept if name in plan.sent else () for name in services]
+    is_accepted = rule != "refused" and bool(accepted) and all(set(names) & set(listed) for listed in accepted)
+    if is_accepted:
         level, details = "note", [*details, "The file accepts this finding in x-sim."]
+    elif is_doubt:
+        details = [*details, how_to_accept(rule)]
     if isinstance(fix, str):
         fix = Fix(fix)
     # An edit of the file restarts nothing before its own plan. A step by hand already has its costs; see `removing`.
@@ -100,6 +105,8 @@ def finding(
         title=KINDS[rule].title,
         help=KINDS[rule].conditions,
         rank=rank,
+        is_doubt=is_doubt,
+        is_accepted=is_accepted,
         subject=subject,
         basis=basis or KINDS[rule].basis,
         predicate=message if isinstance(message, Predicate) and len(services) == 1 else None,
@@ -115,10 +122,9 @@ def about(
     *details: str,
     key: Key | str = (),
     fix: Fix | str | None = None,
-    subject: str = "",
-    basis: Basis | None = None,
+    **keys: Any,
 ) -> Finding:
     """Return a finding about one service, without the empty details. It quotes `key` if the file has the service."""
     quotes = [quote(plan, service, key)] if service in plan.sent else []
     why = filter(None, details)
-    return finding(plan, level, rule, message, [service], quotes, details=why, fix=fix, subject=subject, basis=basis)
+    return finding(plan, level, rule, message, [service], quotes, details=why, fix=fix, **keys)

@@ -5,7 +5,7 @@ The new files fill in what is missing, and a given time wins over a measured one
 fail describe a broken new version and not the running one, so then only `stop` is filled in.
 
 If the deploy keeps a service's containers, working new settings correct the old ones. The settings about host paths
-describe the nodes, so they always come from the new files.
+describe the nodes, and `role` and `accept` the user's present view, so these always come from the new files.
 """
 
 from collections.abc import Mapping
@@ -17,7 +17,7 @@ from swarmsim.api.health import Health, first_verdict, health_check
 from swarmsim.api.specs import ContainerBehaviour, GlobalJob, ReplicatedJob, ServiceSpec
 from swarmsim.scenario.compose.measured import MEASURED, START_KEYS, measured_in_use, updated
 
-_ABOUT_NODES = ("paths", "missing", "shared")
+_ALWAYS_NEW = ("paths", "missing", "shared", "role", "accept")
 
 #: A service's parsed `x-sim` settings.
 Settings = Mapping[str, Any]
@@ -37,9 +37,9 @@ def would_fail(spec: ServiceSpec, settings: Settings) -> bool:
 
 def old_settings(own: Settings, new: Settings, *, new_fails: bool, is_replaced: bool) -> dict[str, Any]:
     """Return the settings of the running containers, from those of the starting point and those of the new files."""
-    kept = {key: value for key, value in own.items() if key not in _ABOUT_NODES}
+    kept = {key: value for key, value in own.items() if key not in _ALWAYS_NEW}
     if new_fails:
-        settings = {key: new[key] for key in ("stop", *_ABOUT_NODES) if key in new} | kept
+        settings = {key: new[key] for key in ("stop", *_ALWAYS_NEW) if key in new} | kept
     elif is_replaced:
         own_start = START_KEYS if kept.keys() & START_KEYS else ()
         settings = {key: value for key, value in new.items() if key not in own_start} | kept

@@ -8,9 +8,9 @@ from swarmsim.advice.impact.ended_routes import EndedRoute, ended_routes
 from swarmsim.advice.impact.entry_points import path_impact
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.behaviour import all_dependencies
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.specs import ContainerBehaviour, ServiceSpec
 from swarmsim.api.values import Micros
-from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.entry_points import RequestPaths
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.unrouted import unrouted

@@ -9,19 +9,19 @@ from typing import NamedTuple
 from swarmsim.advice.findings import excerpts, markdown, text
 from swarmsim.advice.findings.excerpts import HIDDEN
 from swarmsim.advice.findings.finding import Finding, counts
-from swarmsim.advice.findings.folding import DEPENDS_ON_NODES, folded_errors, why_unknown
+from swarmsim.advice.findings.folding import folded_errors, verdict_of, why_unknown
 from swarmsim.advice.findings.grouping import groups, joined
 from swarmsim.advice.impact.services import Impact
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.grouping import group_pairs
 from swarmsim.blocks import Excerpt, join_sections, one_line, paragraph
 from swarmsim.machine import SECOND
-from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.run_spec import describe_assumed_cluster
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.shapes import Shape, ShapeGuess, describe_nodes
 from swarmsim.scenario.workload.unchecked import not_checked, unchecked, unchecked_upgrades
-from swarmsim.text import align_table, capitalize_first, count_of, format_range, join_and, last_line, verdict_word
+from swarmsim.text import align_table, capitalize_first, count_of, format_range, join_and, last_line
 from .assumptions import Assumption, assumptions, decisive, notes_on_times
 from .changes import Action
 from .client import describe_client
@@ -185,8 +185,13 @@ class Report:
         return why_unknown(by_result.get(True, ()), by_result.get(False, ()))
 
     @property
+    def state_and_remark(self) -> tuple[str, str]:
+        doubts = [finding.is_doubt for finding in self.findings if finding.fails]
+        return verdict_of(self.exit_code, bool(self.why_unknown), doubts)
+
+    @property
     def state(self) -> str:
-        return "UNKNOWN" if self.why_unknown else verdict_word(self.exit_code)
+        return self.state_and_remark[0]
 
     @property
     def title(self) -> str:
@@ -213,7 +218,7 @@ class Report:
         parts.append(folded_errors(self.other_nodes, [each for each in heads if each.is_folded]))
         if not any(each.code == "downtime" and each.level == "error" for each in heads):
             parts.append(self.caveat)
-        parts.append(DEPENDS_ON_NODES if self.why_unknown else "")
+        parts.append(self.state_and_remark[1])
         return f"{self.state}: {'; '.join(filter(None, parts))}"
 
     @property

@@ -16,13 +16,13 @@ from typing import Any, NamedTuple
 from swarmsim.advice.impact.quorums import quorum_impact
 from swarmsim.advice.impact.request_counts import ClientPath, RequestCount, count_requests
 from swarmsim.advice.impact.services import Impact, impacts
+from swarmsim.analysis.checks.harms import Harm
 from swarmsim.analysis.history import History, StepFunction, View
 from swarmsim.analysis.history.constraints import explain_for_service
 from swarmsim.analysis.history.missing import final_statuses
 from swarmsim.analysis.history.reasons import Reason
 from swarmsim.analysis.history.services import ServiceHistory, should_run
 from swarmsim.analysis.history.traffic import service_of
-from swarmsim.analysis.history.writers import TwoWriters, two_writers
 from swarmsim.api.messages import GetService, UpdateService
 from swarmsim.api.objects import Service
 from swarmsim.api.present import ServiceNow
@@ -95,6 +95,7 @@ class Setup:
     requests: tuple[DeployClient, ...] = ()  # the clients, with the services' full names
     now: Mapping[str, ServiceNow] = field(default_factory=dict)  # the services that do not simply run
     down: tuple[str, ...] = ()  # with `now`, the nodes that are off; `cluster` has them as drained
+    guesses: Mapping[str, Any] = field(default_factory=dict)  # the attributes of a `Scenario` that say what is assumed
 
 
 class Refusal(NamedTuple):
@@ -119,7 +120,7 @@ class Rollout:
     unmet: Mapping[str, str] = field(default_factory=dict)  # service -> the constraint that leaves it without a node
     failed: Mapping[str, str] = field(default_factory=dict)  # service -> the state in which its failed update ended
     moves: tuple[tuple[str, str, str], ...] = ()  # a service whose task left its data, the old node, and the new node
-    overlaps: tuple[TwoWriters, ...] = ()
+    harms: tuple[Harm, ...] = ()  # the answers of the rules of lasting harm, apart from those that predate the deploy
     requests: tuple[RequestCount, ...] = ()  # from the start of the deploy until its effects have ended
     rolled_back: tuple[str, ...] = ()  # the services that Docker has given their previous spec again
     paused: tuple[str, ...] = ()  # the services whose update or rollback ends paused
@@ -254,6 +255,9 @@ def _scenario(setup: Setup, at: str, refusals: list[Refusal]) -> Scenario:
     services = {spec.name: spec for spec in running.services}
     clients = map(_client_entry, scenario.timeline[1:], setup.requests, strict=False)
     entries = [entry, *clients, *scenario.timeline[len(timeline) :]]
+    release = copy.copy(stack)
+    release.name, release.services = setup.new.name, setup.new.services
+    scenario = scenario.copy_with(deploys={_ENTRY: release}, **setup.guesses)
     return scenario.copy_with(hosts=hosts, stack=stack, services=services, timeline=entries, now=setup.now or None)
 
 
@@ -276,7 +280,7 @@ def _simulate(setup: Setup, seed: int, slowest_seed: int) -> Rollout:
         result = run(_scenario(setup, at, refusals), seed, gossip=False)
     _check_start(setup, result)
     history = result.history.as_desired
-    return _measure(setup, history, Rollout(seed, tuple(_without_ids(r, history) for r in refusals)))
+    return _measure(setup, result, Rollout(seed, tuple(_without_ids(r, history) for r in refusals)))
 
 
 def _without_ids(refusal: Refusal, history: History) -> Refusal:
@@ -302,8 +306,9 @@ def _check_start(setup: Setup, result: Result) -> None:
             raise InputError(f"the deploy cannot be simulated: {error}")
 
 
-def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
+def _measure(setup: Setup, result: Result, rollout: Rollout) -> Rollout:
     """Return `rollout`, which has only its seed and its refusals so far, with the results of the run."""
+    history = result.history.as_desired
     start = next(recorded.at for recorded in history.trace.of(StepSent) if recorded.event.entry == _ENTRY)
     services = [history.services.by_name[s.name] for s in setup.new.services if s.name in history.services.by_name]
     specs = {spec.name: spec for spec in setup.new.services}
@@ -312,7 +317,7 @@ def _measure(setup: Setup, history: History, rollout: Rollout) -> Rollout:
     rollout = deploy.with_outages(rollout)
     rollout = deploy.with_failures(rollout, setup.one_offs)
     rollout = deploy.with_end_states(rollout)
-    rollout = deploy.with_data_risks(rollout)
+    rollout = deploy.with_harms(rollout, result.harms)
 
     quorums = {group: quorum_impact(history, group, rollout.impacts) for group in setup.groups}
     rollout = replace(rollout, quorums={group: impact for group, impact in quorums.items() if impact})
@@ -387,14 +392,14 @@ class _FinishedDeploy:
             old_tasks={service.name: _old_tasks(self.history, service, self.start) for service in self.services},
         )
 
-    def with_data_risks(self, rollout: Rollout) -> Rollout:
+    def with_harms(self, rollout: Rollout, harms: Sequence[Harm]) -> Rollout:
         moves = (move for move in self.history.data.left_behind if move.recorded.at >= self.start)
-        overlaps = two_writers(self.history, self.specs)
-        shared_before = {overlap.service for overlap in overlaps if overlap.since < self.start}
+        earlier = {(harm.kind, harm.service) for harm in harms if harm.at <= self.start and not harm.is_harmless}
+        own = (harm for harm in harms if harm.at > self.start and harm.service in self.specs)
         return replace(
             rollout,
             moves=tuple((service_of(move.name), move.old_node, move.node) for move in moves),
-            overlaps=tuple(overlap for overlap in overlaps if overlap.service not in shared_before),
+            harms=tuple(harm for harm in own if (harm.kind, harm.service) not in earlier),
         )
 
     def _available(self, name: str) -> StepFunction[int]:

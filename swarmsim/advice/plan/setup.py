@@ -5,10 +5,10 @@ from dataclasses import replace
 from typing import Any
 
 from swarmsim.advice.impact.request_counts import client_path
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.specs import ConfigSpec, Replicated, SecretSpec, ServiceSpec
 from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.compose.convert import STAND_IN
-from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.options.overrides import request_entry
 from swarmsim.scenario.steps.proxy import forwarding
 from swarmsim.scenario.steps.request import parse_rate
@@ -49,6 +49,7 @@ def setup_of(plan: Comparison, is_cured: bool = True) -> Setup:
         requests=requests,
         now=now,
         down=down,
+        guesses={name: getattr(plan.scenario, name) for name in ("assumed", "assumed_roles", "is_stack_file")},
     )
 
 

@@ -6,8 +6,8 @@ from enum import StrEnum
 from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import Finding, Fix
 from swarmsim.advice.harm import Restart, judged, removal_of, restart_of
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.present import CURRENT
-from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import count_of, join_and, shell_quote

@@ -2,11 +2,14 @@
 
 from collections.abc import Iterator
 from functools import partial
+from typing import Any
 
 from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.analysis.history.writers import TwoWriters
+from swarmsim.analysis.judging.data_harm import Overlap
+from swarmsim.api.findings import Cause
 from swarmsim.api.specs import UpdateOrder
-from swarmsim.scenario.compose.findings import Cause
+from swarmsim.scenario.workload.data_layout import data_layout
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.flaws import blocks_its_updates
 from swarmsim.scenario.workload.roles import roles
@@ -14,8 +17,8 @@ from swarmsim.scenario.workload.storage import label_of
 from swarmsim.scenario.workload.writers import (
     WriterCause,
     WriterRisk,
+    are_rival_stores,
     can_have_two_writers,
-    cause_of_overlap,
     minds_two_writers,
 )
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
@@ -48,9 +51,10 @@ def _second_service(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
         old = ServiceFacts(plan.before, other)
         action = plan.changes[other].action if other in plan.changes else Action.UNCHANGED  # in another stack
         is_dropped = action in (Action.REMOVED, Action.ORPHANED)
-        are_databases = roles(plan.before)[other].store == roles(plan.after)[new.name].store == "database"
+        files, old_files = data_layout(plan.after, new.name).own_files, data_layout(plan.before, other).own_files
+        are_rivals = are_rival_stores(old, new) and not files.keys().isdisjoint(old_files)
         may_meet = not old.data_sources or any(host.name in plan.data_nodes(other)[0] for host in new.eligible)
-        if not (is_dropped or are_databases) or not may_meet or 0 in (old.replicas, new.replicas):
+        if not (is_dropped or are_rivals) or not may_meet or 0 in (old.replicas, new.replicas):
             continue
         why = "Both mount the same volume or path."
         fix = Fix(
@@ -65,7 +69,9 @@ def _second_service(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
         if action is Action.REMOVED:
             why = f"--prune does not wait for {plan.short_name(other)} to stop before {name} starts."
         message = f"{name} and {plan.short_name(other)} write the same data"
-        yield about(plan, new.name, "error", "two-writers", message, why, key="volumes", fix=fix, subject=other)
+        yield _finding(
+            plan, WriterRisk(WriterCause.SECOND_SERVICE, new), message, why, key="volumes", fix=fix, subject=other
+        )
 
 
 def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
@@ -79,7 +85,7 @@ def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
         return
     data = describe_sources(plan, list(map(label_of, new.data_mounts)))
     message = f"two containers of {plan.short_name(new.name)} can write {data} in a later update"
-    details = _START_FIRST, WriterRisk(WriterCause.START_FIRST, roles(plan.after)[new.name]).doubt
+    details = _START_FIRST, WriterRisk(WriterCause.START_FIRST, new).doubt
     fix = suggest(plan, "Stop the old container first.", new.name, ORDER, "stop-first")
     yield about(plan, new.name, "warning", "two-writers", message, *details, key=ORDER, fix=fix, subject="later")
 
@@ -115,41 +121,39 @@ def _second_copy(plan: Plan, old: ServiceFacts, new: ServiceFacts) -> Iterator[F
 
 
 def _two_writers(plan: Plan) -> Iterator[Finding]:
-    overlaps = [overlap for rollout in plan.rollouts for overlap in rollout.overlaps]
-    longest = {overlap.service: overlap for overlap in sorted(overlaps, key=_rank)}
+    harms = (harm for rollout in plan.rollouts for harm in rollout.harms if not harm.other)
+    overlaps = sorted((harm.evidence for harm in harms if isinstance(harm.evidence, Overlap)), key=_rank)
+    longest = {overlap.period.service: overlap for overlap in overlaps}
     for name in plan.with_action(Action.REPLACED, Action.UPDATED):
-        new, role, overlap = ServiceFacts(plan.after, name), roles(plan.after)[name], longest.get(name)
+        new, role = ServiceFacts(plan.after, name), roles(plan.after)[name]
+        overlap, cause = longest.get(name) or (None, _possible_cause(plan, new))
         # The old container writes only to what it has mounted itself.
         mounts = new.data_mounts if _are_replicas(overlap) else plan.kept_mounts(name)
-        if not minds_two_writers(role) or not mounts:
+        if not minds_two_writers(role) or not mounts or cause is None:
             continue
-        cause = _cause(plan, new, overlap)
-        if cause is None:
-            continue
+        if _are_replicas(overlap) and new.size > len(new.eligible):
+            cause = WriterCause.REPLICAS  # they share a node with any order
+        elif cause is WriterCause.STALE:  # no node fails in a plan
+            cause = WriterCause.SLOW_STOP
         if cause is WriterCause.REPLICAS and gets_second_replica(plan, new):
             continue  # `_second_copy` reports it
         data = describe_sources(plan, list(map(label_of, mounts)))
-        yield _describe(plan, new, WriterRisk(cause, role), overlap, data)
+        yield _describe(plan, new, WriterRisk(cause, new), overlap, data)
 
 
-def _rank(overlap: TwoWriters) -> tuple[bool, int]:
+def _rank(overlap: Overlap) -> tuple[bool, int]:
     """Replicas come before the tasks of one slot, because they still overlap after the update."""
-    return _are_replicas(overlap), overlap.length
+    return _are_replicas(overlap.period), overlap.period.length
 
 
 def _are_replicas(overlap: TwoWriters | None) -> bool:
     return overlap is not None and len(set(overlap.names)) > 1
 
 
-def _cause(plan: Plan, new: ServiceFacts, overlap: TwoWriters | None) -> WriterCause | None:
-    """Return the cause of the overlap. Without one, return the cause that could lead to one in a real deploy."""
+def _possible_cause(plan: Plan, new: ServiceFacts) -> WriterCause | None:
+    """Return what could lead to two writers in a real deploy, although no seed has shown them."""
     is_replaced = plan.changes[new.name].action is Action.REPLACED
     starts_first = is_replaced and new.update.order is UpdateOrder.START_FIRST
-    if _are_replicas(overlap) and new.size > len(new.eligible):
-        return WriterCause.REPLICAS  # they share a node with any order
-    if overlap is not None:
-        # No node fails in a plan, so an old container can only remain because it is slow to stop.
-        return cause_of_overlap(starts_first=starts_first, are_replicas=_are_replicas(overlap), outlasted_wait=True)
     if starts_first and _may_overlap(plan, new):
         return WriterCause.START_FIRST
     if is_replaced and ServiceFacts(plan.before, new.name).container.stop_grace > OLD_TASK_TIMEOUT:
@@ -182,13 +186,18 @@ def _describe(plan: Plan, new: ServiceFacts, risk: WriterRisk, overlap: TwoWrite
     elif overlap is not None and not _are_replicas(overlap):
         message += f" for {format_length(overlap.length)}"
 
-    details = [why, risk.doubt]
+    details = [why]
     if plan.is_locked_out(name):
         details += [f"{rollout.failed[name]}." for rollout in plan.rollouts if name in rollout.failed][:1]
         if plan.fails_on_its_lock(name):
             details += what_a_pipeline_sees(plan, name)[0]
-    level: Level = "error" if risk.is_error else "warning"
-    return about(plan, name, level, "two-writers", message, *details, key=key, fix=fix, basis=basis)
+    return _finding(plan, risk, message, *details, key=key, fix=fix, basis=basis)
+
+
+def _finding(plan: Plan, risk: WriterRisk, message: str, why: str, *details: str, **keys: Any) -> Finding:
+    level: Level = "error" if risk.is_harm else "warning"
+    keys["is_doubt"] = risk.is_harm and bool(risk.doubt)
+    return about(plan, risk.facts.name, level, "two-writers", message, why, risk.doubt, *details, **keys)
 
 
 def _may_overlap(plan: Plan, new: ServiceFacts) -> bool:

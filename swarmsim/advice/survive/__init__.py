@@ -8,8 +8,9 @@ The services' roles come from `scenario/workload`, and the measurements from `ad
     trial.py          the result of one failure with one seed (a trial), and with all seeds
     runs.py           runs the trials in parallel; `early_stop.py` stops a run whose outcome is certain
     deployment.py     simulates the deployment once per seed, and forks for each failure
-    diagnose.py       finds the cause of each impact; the causes are listed in `scenario/compose/findings.py`
-    lost_data.py      adds the problems with data; `doubts.py` decides which lasting outages only warn
+    diagnose.py       finds the cause of each impact; the causes are listed in `api/findings.py`
+    harms.py          words what the rules of lasting harm find; `doubts.py` decides which other outages only warn
+    lost_data.py      adds the risks to data that a run need not show
     findings.py       groups the problems of all trials by cause; `baseline.py` compares them with earlier ones
     data_places.py    records where the data is, for the comparison with a baseline
     fixes/            proposes changes for each cause

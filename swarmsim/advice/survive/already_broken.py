@@ -6,9 +6,9 @@ No change of the scenario is offered for them. The cause is in the real swarm, a
 from collections.abc import Iterator, Mapping
 
 from swarmsim.advice.impact.services import Impact
+from swarmsim.api.findings import Cause
 from swarmsim.api.present import Activity, ServiceNow
 from swarmsim.runner.result import Result
-from swarmsim.scenario.compose.findings import Cause
 from swarmsim.swarm.manager.scheduler.obstacles import explain_pending
 from swarmsim.text import join_and, shell_quote
 from .trial import ServiceProblem

@@ -4,9 +4,9 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.health import health_check
 from swarmsim.api.specs import RestartCondition
-from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.files.writer import as_flow
 from swarmsim.scenario.workload.entry_points import RequestPaths
 from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts

@@ -25,11 +25,11 @@ from typing import Any, NamedTuple
 
 from swarmsim.advice.findings.kinds import Trait, has_trait, is_timed
 from swarmsim.advice.findings.protections import CONSTRAINTS, ORDER, PARALLELISM, Settings, lost_protections
+from swarmsim.api.findings import Cause
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.json_input import parse_json
 from swarmsim.errors import InputError
 from swarmsim.files import UndecodableText, decode_text, read_bytes
-from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureCase, FailureGroup, Placement, kind_of
 from swarmsim.scenario.workload.data_layout import data_layout

@@ -14,8 +14,8 @@ from swarmsim.advice.findings.finding import Setting
 from swarmsim.advice.findings.kinds import is_timed
 from swarmsim.advice.impact.services import Impact
 from swarmsim.advice.plan.planner import Plan
+from swarmsim.api.findings import Cause
 from swarmsim.scenario.compose import origin
-from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureCase, Placement, default_cases, kind_of
 from swarmsim.text import format_length

@@ -10,15 +10,15 @@ from typing import NamedTuple
 
 from swarmsim.advice.findings.excerpts import as_mapping, diff, excerpt, written
 from swarmsim.advice.findings.finding import LEVELS, Finding, Fix, Level, Rank, counts
-from swarmsim.advice.findings.folding import DEPENDS_ON_NODES, folded_errors
+from swarmsim.advice.findings.folding import folded_errors
 from swarmsim.advice.findings.grouping import MAX_NAMES
 from swarmsim.advice.findings.kinds import KINDS, Trait, has_trait, is_timed
 from swarmsim.advice.findings.protections import PROTECTIONS
 from swarmsim.advice.findings.text import in_full
+from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.api.grouping import group_by
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
-from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.compose.reader import KeyPath
 from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.scenario.workload.shapes import Shape
@@ -108,7 +108,7 @@ def verdict(report: Report) -> str:
         summary,
         what_stays_down(report, down),
         folded_errors(report.other_nodes, findings(report, is_folded=True)),
-        DEPENDS_ON_NODES if report.why_unknown else report.caveat,
+        report.state_and_remark[1] or report.caveat,
     )
     return f"{report.state}: {'; '.join(filter(None, parts))}"
 

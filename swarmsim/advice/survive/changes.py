@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from swarmsim.advice.findings.finding import Cost, Fix
 from swarmsim.advice.harm import judged
-from swarmsim.scenario.compose.findings import Category, Cause
+from swarmsim.api.findings import Category, Cause
 from swarmsim.scenario.survival.failure_cases import default_cases
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles

@@ -15,9 +15,9 @@ from functools import cached_property, partial
 from typing import Any, NamedTuple
 
 from swarmsim.api.constraints import Constraint
+from swarmsim.api.findings import Cause
 from swarmsim.api.specs import Mount
 from swarmsim.scenario.compose import origin
-from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.data_layout import DataLayout, Nodes, data_layout, layout_of
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind, data_risks, masked_reason, sparing_minorities

@@ -14,7 +14,8 @@ database.
 
 In `fail-tasks`, only a service that gives up or breaks `--within` is a finding, and so are the services that need it.
 
-`run --failure NAME` fails whenever `survive --failure NAME` does without further options.
+The rules of lasting harm decide first; see `harms.py`. `run --failure NAME` fails whenever
+`survive --failure NAME` does without further options.
 """
 
 from collections.abc import Iterator, Mapping
@@ -23,62 +24,55 @@ from functools import cached_property
 from swarmsim.advice.findings.kinds import Trait, has_trait
 from swarmsim.advice.impact.quorums import quorum_impact
 from swarmsim.advice.impact.services import Impact, desired_tasks, rejection_error
+from swarmsim.analysis.history.endings import exits_as_meant
 from swarmsim.analysis.history.members import Membership
 from swarmsim.analysis.history.missing import final_statuses, main_phase
 from swarmsim.analysis.history.reasons import Reason
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.analysis.history.traffic import service_of
-from swarmsim.analysis.history.writers import TwoWriters, two_writers
-from swarmsim.analysis.report.summary import describe_writers
 from swarmsim.api.behaviour import NEVER
+from swarmsim.api.findings import Category, Cause, WorkloadRole
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.mounts import remote_mounts
 from swarmsim.api.specs import FailureAction, PublishMode, RestartCondition, UpdateOrder
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.machine import SECOND, Micros
 from swarmsim.runner.result import Result
-from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.deployment.stacks import deadlocked_services
 from swarmsim.scenario.survival.failure_cases import LATE_CRASH_SECONDS, FailureGroup, kind_of
 from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts
 from swarmsim.scenario.workload.flaws import (
     PORT_REASON,
-    Flaw,
-    database_copies,
     doubt_about_instances,
-    refused_start,
     second_instance,
 )
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
 from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
-from swarmsim.scenario.workload.unrouted import unrouted
-from swarmsim.scenario.workload.writers import WriterCause, WriterRisk, cause_of_overlap, needs_single_writer
 from swarmsim.swarm.manager.orchestrator.restart import OLD_TASK_TIMEOUT
 from swarmsim.text import Predicate, format_length, join_and
 from swarmsim.trace.events import ContainerExited, ContainerFailing
 from swarmsim.world.sim.shutdown import EXIT_KILLED
 from .already_broken import already_broken
 from .doubts import with_doubts
+from .harms import WAITS_A_MINUTE, with_harms
 from .lost_data import data_problems
-from .trial import ServiceProblem
+from .trial import Policy, ServiceProblem
 
 #: The reasons that last until the managers notice that a node has failed.
 _UNNOTICED = (Reason.NODE_OFF, Reason.CUT_OFF, Reason.FROZEN)
-_WAITS_A_MINUTE = "Swarm waits only one minute for the old task, even with stop-first"
+_MEANT_TO_END = "It may be meant to end. If not, give it a role, such as x-sim: {role: singleton}."
 
 
-def diagnose(result: Result, failure: str, impacts: dict[str, Impact], within: Micros | None) -> list[ServiceProblem]:
-    """Return all problems of a run with the named failure, or of the plain deployment if `failure` is "".
-
-    `within` is the longest acceptable recovery time, from `--within`.
-    """
+def diagnose(result: Result, failure: str, impacts: dict[str, Impact], policy: Policy) -> list[ServiceProblem]:
+    """Return all problems of a run with the named failure, or of the plain deployment if `failure` is ""."""
+    within = policy.within
     diagnosis = _Diagnosis(result, failure, impacts, within)
-    data = [*data_problems(result.scenario, result.history, failure), *diagnosis.two_writers()]
-    problems = [*diagnosis.services(), *diagnosis.clusters(), *diagnosis.zone_risks(), *data]
+    problems = with_harms(list(diagnosis.services()), result, failure, is_asked_for=policy.all_kinds_decide)
+    problems += [*diagnosis.clusters(), *diagnosis.zone_risks(), *data_problems(result, failure)]
     problems += [*diagnosis.killed(), *diagnosis.flaws(), *diagnosis.moved_ports(), *diagnosis.quorum()]
-    problems += [*diagnosis.slow_stops(), *diagnosis.rollbacks(), *diagnosis.manager_risks(), *diagnosis.refusals()]
+    problems += [*diagnosis.slow_stops(), *diagnosis.rollbacks(), *diagnosis.manager_risks()]
     if diagnosis.kind.fails_new_tasks:
-        problems = list(_due_to_the_broken_node(problems, impacts))
+        problems = list(_due_to_the_broken_node(problems, impacts, policy))
     if not failure:
         problems = list(already_broken(result, impacts)) or problems
     has_limit = within is not None and not diagnosis.kind.stops_all_nodes
@@ -86,27 +80,17 @@ def diagnose(result: Result, failure: str, impacts: dict[str, Impact], within: M
     return [problem.with_acceptance(result.scenario) for problem in problems]
 
 
-def _due_to_the_broken_node(problems: list[ServiceProblem], impacts: Mapping[str, Impact]) -> Iterator[ServiceProblem]:
+def _due_to_the_broken_node(
+    problems: list[ServiceProblem], impacts: Mapping[str, Impact], policy: Policy
+) -> Iterator[ServiceProblem]:
     """Keep the services that give up, and the serious outages. The loss of a node shows all other problems too."""
     for problem in problems:
         if problem.cause is Cause.RESTART_POLICY or (problem.severe and problem.cause.category is Category.OUTAGE):
             # The length of an outage without end is that of the run. Without it, a simpler failure ranks as worse.
             has_ended = impacts.get(problem.service, Impact()).recovers
             yield problem if has_ended else problem._replace(weight=problem.weight[:2])
-
-
-def _from_flaw(cause: Cause, service: str, flaw: Flaw) -> ServiceProblem:
-    problem = ServiceProblem(cause, service, flaw.effect, (), True, flaw.reason, doubt=flaw.doubt, advice=flaw.advice)
-    return problem._replace(predicate=flaw.predicate)
-
-
-def _from_writers(
-    risk: WriterRisk, service: str, effect: str, weight: tuple[Micros, ...], *, detail: str, subject: str
-) -> ServiceProblem:
-    cause = Cause.STALE_WRITER if risk.cause is WriterCause.STALE else Cause.TWO_WRITERS
-    doubt = risk.doubt if risk.is_severe else ""
-    keys = "deploy.replicas volumes" if risk.cause is WriterCause.REPLICAS else ""
-    return ServiceProblem(cause, service, effect, weight, risk.is_severe, detail, subject, doubt=doubt, keys=keys)
+        elif problem.is_harm and policy.all_kinds_decide:
+            yield problem
 
 
 class _Diagnosis:
@@ -134,9 +118,11 @@ class _Diagnosis:
             if Cause.NO_HEALTHCHECK in causes and ContainerTimes.of(self.scenario, name).may_have_image_check:
                 continue
             effect, severe = self._effect(impact), self._is_severe(impact, role.group)
+            is_meant = impact.is_permanent and not impact.stuck and exits_as_meant(self.history, name)
+            doubt = _MEANT_TO_END if is_meant and not self._is_too_long(impact) else ""
             for cause in filter(None, causes):
                 subject = self._subject(cause, name)
-                yield ServiceProblem(cause, name, effect, impact.rank, severe, detail=impact.reason, subject=subject)
+                yield ServiceProblem(cause, name, effect, impact.rank, severe, impact.reason, subject, doubt=doubt)
 
     def _effect(self, impact: Impact) -> str:
         if impact.is_permanent:
@@ -434,56 +420,6 @@ class _Diagnosis:
                 yield ServiceProblem.stating(Cause.ROLLED_BACK, name, effect, severe=is_one_off, advice=advice)
 
     # -- data --
-    def two_writers(self) -> Iterator[ServiceProblem]:
-        for overlap in two_writers(self.history, self.scenario.services):
-            name = overlap.service
-            if name not in self.scenario.services:
-                continue
-            facts = ServiceFacts(self.scenario, name)
-            if not needs_single_writer(facts, overlap.source):
-                continue
-            are_replicas = len(set(overlap.names)) > 1
-            if are_replicas and self._is_from_the_start(overlap):
-                yield self._constant_writers(overlap)
-                continue
-            cause = cause_of_overlap(
-                starts_first=(self.is_update or self.is_release) and facts.starts_first,
-                are_replicas=are_replicas,
-                outlasted_wait=self._outlasted_the_wait(overlap),
-            )
-            risk, detail = WriterRisk(cause, self.roles[name]), describe_writers(overlap)
-            subject = ""  # what the writers differ in; "" for two containers of one replica on one node
-            if cause is WriterCause.SLOW_STOP:
-                subject, detail = "slow-stop", f"{detail}, because {_WAITS_A_MINUTE}"
-            elif are_replicas:
-                subject = "replicas"
-            elif len(set(overlap.nodes)) > 1:
-                subject = "nodes"
-            elif cause is WriterCause.STALE and risk.role.locks_data:
-                continue
-            effect = f"has two writers for {format_length(overlap.length)}"
-            yield _from_writers(risk, name, effect, (self.is_update, overlap.length), detail=detail, subject=subject)
-
-    def _is_from_the_start(self, overlap: TwoWriters) -> bool:
-        """Return whether both containers ran when the stack had come up, before any failure or update."""
-        steady = self.history.entries.steady_at
-        return steady is not None and overlap.since <= steady <= overlap.until
-
-    def _constant_writers(self, overlap: TwoWriters) -> ServiceProblem:
-        """Report replicas that always share a volume. That outweighs any overlap that a failure or an update causes."""
-        effect = Predicate("has", "have", "two writers all the time")
-        writers = f"{join_and(sorted(overlap.names))} on {overlap.nodes[0]}"
-        detail = f"the replicas {writers}, which always share {overlap.source}"
-        risk, weight = WriterRisk(WriterCause.REPLICAS, self.roles[overlap.service]), (2, self.is_update)
-        problem = _from_writers(risk, overlap.service, effect.form(), weight, detail=detail, subject="replicas")
-        return problem._replace(predicate=effect)
-
-    def _outlasted_the_wait(self, overlap: TwoWriters) -> bool:
-        """Return whether the new container was started because the old one took too long to stop."""
-        name = overlap.names[0]
-        is_planned = self.is_update or self.is_release or self.kind.group is FailureGroup.MAINTENANCE
-        return is_planned and any(w.name == name and w.recorded.at <= overlap.since for w in self.history.expired_waits)
-
     def slow_stops(self) -> Iterator[ServiceProblem]:
         """Report an old container that can outlast Swarm's wait. `two_writers` reports the writers that did."""
         if not self.kind.replaces_containers:
@@ -496,7 +432,7 @@ class _Diagnosis:
             is_measured = ContainerTimes.of(self.scenario, name).stop_source is not TimeSource.ASSUMED
             may_outlast = grace > OLD_TASK_TIMEOUT and not is_measured
             has_outlasted = any(service_of(wait.name) == name for wait in self.history.expired_waits)
-            detail = f"its stop_grace_period is {grace // SECOND} s, but {_WAITS_A_MINUTE}"
+            detail = f"its stop_grace_period is {grace // SECOND} s, but {WAITS_A_MINUTE}"
             if role.role is WorkloadRole.SINGLETON and (may_outlast or has_outlasted):
                 verbs = ("runs", "run") if has_outlasted else ("can run", "can run")
                 twice = Predicate(*verbs, "twice in an update")
@@ -506,14 +442,7 @@ class _Diagnosis:
                 yield problem._replace(doubt=doubt, predicate=twice)
             elif may_outlast and facts.data_mounts and role.role in (WorkloadRole.STATEFUL, WorkloadRole.MEMBER):
                 effect = f"can have two writers for about {(grace - OLD_TASK_TIMEOUT) // SECOND} s"
-                risk = WriterRisk(WriterCause.LONG_GRACE, role)
-                yield _from_writers(risk, name, effect, (), detail=detail, subject="slow-stop")
-
-    def refusals(self) -> Iterator[ServiceProblem]:
-        """Yield the databases that the deploy cannot start. Their simulated containers run all the same."""
-        for facts in () if self.failure else (ServiceFacts(self.scenario, name) for name in self.scenario.services):
-            if facts.size and (flaw := refused_start(facts.container)):
-                yield _from_flaw(Cause.NO_START, facts.name, flaw)._replace(subject="refused", keys="volumes")
+                yield ServiceProblem(Cause.TWO_WRITERS, name, effect, (), detail=detail, subject="slow-stop")
 
     def flaws(self) -> Iterator[ServiceProblem]:
         """Yield the problems that the file itself shows. They are reported with the update, as `plan` does."""
@@ -529,10 +458,6 @@ class _Diagnosis:
                 effect = Predicate("is a job, but is", "are jobs, but are", "restarted forever")
                 advice = "set `condition: none` in `restart_policy`, or `on-failure` to retry a run that fails"
                 yield ServiceProblem.stating(Cause.JOB_REPEATS, name, effect, advice=advice)
-            for cause, copies in database_copies(facts):
-                problem = _from_flaw(cause, name, copies)._replace(subject="replicas")
-                yield problem._replace(keys="deploy.replicas" if facts.replicas else "deploy.mode")
-        yield from (_from_flaw(Cause.NO_ROUTE, name, flaw) for name, flaw in unrouted(self.scenario))
 
     # -- managers --
     def quorum(self) -> Iterator[ServiceProblem]:

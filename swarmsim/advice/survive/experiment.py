@@ -56,7 +56,7 @@ class FixExperiment:
             changed = changed.but(cluster=self._cluster(scenario), **stacks)
         if not self.unconstrained and not self.shared:
             return changed
-        return changed.copy_with(stack=changed.stack.with_specs(self._service)).then([])
+        return changed.copy_with(stack=changed.stack.with_specs(self._service, in_updates=True)).then([])
 
     def _other_stacks(self, scenario: Scenario) -> Iterator[dict[str, Any]]:
         items = stack_items(scenario.data, scenario.stack)

@@ -13,10 +13,10 @@ from swarmsim.advice.findings.ranking import rank_of
 from swarmsim.advice.impact.services import Impact, deploy_error
 from swarmsim.analysis.history.services import should_run
 from swarmsim.analysis.judging.collect import convergence_verdict
+from swarmsim.api.findings import Category, Cause, WorkloadRole
 from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.values import Micros
 from swarmsim.runner.result import Result
-from swarmsim.scenario.compose.findings import Category, Cause, WorkloadRole
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.variables import Variables
 from swarmsim.scenario.run_spec import RunSpec
@@ -92,7 +92,7 @@ class Symptom:
         Failures that decide the exit code outrank the compound ones, which only make an outage longer.
         """
         decides = kind_of(self.trial.failure).affects_exit_code and not self.follows_a_release
-        severity = self.problem.is_error, self.problem.severe, *self.problem.weight
+        severity = self.problem.is_error, not self.problem.is_doubt, self.problem.severe, *self.problem.weight
         return self.problem in self.trial.failing, decides, severity
 
 

@@ -50,7 +50,7 @@ from swarmsim.advice.findings.finding import Fix
 from swarmsim.advice.findings.protections import Settings
 from swarmsim.advice.impact.entry_points import path_impact
 from swarmsim.advice.impact.services import Impact, unreachable_as_json
-from swarmsim.scenario.compose.findings import Category, Cause
+from swarmsim.api.findings import Category, Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import KINDS
 from swarmsim.scenario.workload.shapes import Shape

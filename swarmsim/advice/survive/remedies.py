@@ -6,8 +6,8 @@ from typing import NamedTuple
 
 from swarmsim.advice.findings.kinds import KINDS
 from swarmsim.advice.impact.services import Impact
+from swarmsim.api.findings import Category, Cause
 from swarmsim.api.values import Micros
-from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.text import format_length, join_and
 from .findings import Survey, Symptom
 from .fixes import Candidate

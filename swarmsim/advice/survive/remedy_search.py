@@ -12,7 +12,7 @@ report marks a time from a shared run.
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from swarmsim.scenario.compose.findings import Category, Cause
+from swarmsim.api.findings import Category, Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts

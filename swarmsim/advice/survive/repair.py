@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 
 from swarmsim.advice.plan.comparison import Options
 from swarmsim.api.behaviour import all_dependencies
-from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles

@@ -9,14 +9,14 @@ from functools import cached_property
 
 from swarmsim.advice.findings.excerpts import as_mapping
 from swarmsim.advice.findings.finding import Setting
-from swarmsim.advice.findings.folding import why_unknown
+from swarmsim.advice.findings.folding import verdict_of, why_unknown
 from swarmsim.advice.impact.request_counts import describe_assumed_needs
 from swarmsim.advice.impact.services import Impact
+from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.specs import RestartCondition
 from swarmsim.runner.batch.record import exit_code
 from swarmsim.scenario.compose import origin
-from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.run_spec import describe_assumed_cluster
 from swarmsim.scenario.survival.failure_cases import FailureGroup, kind_of
 from swarmsim.scenario.workload.entry_points import RequestPaths
@@ -26,7 +26,7 @@ from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, ShapeGuess, de
 from swarmsim.scenario.workload.times import ContainerTimes, caveats, times_by_service
 from swarmsim.scenario.workload.unchecked import not_checked, unchecked
 from swarmsim.scenario.workload.variable_mask import VariableMask
-from swarmsim.text import count_of, format_length, join_and, join_commas, shell_join, verdict_word
+from swarmsim.text import count_of, format_length, join_and, join_commas, shell_join
 from swarmsim.trace.application import PathStep, RequestPath
 from . import sensitivity
 from .assumptions import assumptions
@@ -132,15 +132,20 @@ class Report:
         return why_unknown(by_result.get(True, ()), by_result.get(False, ()))
 
     @property
+    def state_and_remark(self) -> tuple[str, str]:
+        doubts = [problem.is_doubt for trial in self.trials for problem in trial.failing]
+        return verdict_of(self.exit_code, bool(self.why_unknown), doubts if self.policy.fail_on is None else ())
+
+    @property
     def state(self) -> str:
-        return "UNKNOWN" if self.why_unknown else verdict_word(self.exit_code)
+        return self.state_and_remark[0]
 
     @property
     def test_cases(self) -> list[Trial]:
-        """The trials for JUnit, in which an error that depends on the nodes is UNKNOWN."""
-        why = self.why_unknown
+        """The trials for JUnit, in which an error that depends on the nodes or on a guess is UNKNOWN."""
+        why, is_unknown = self.why_unknown, self.state == "UNKNOWN"
         return [
-            replace(t, state="UNKNOWN", reasons=t.reasons + why) if why and t.state == "FAIL" else t
+            replace(t, state="UNKNOWN", reasons=t.reasons + why) if is_unknown and t.state == "FAIL" else t
             for t in self.trials
         ]
 
@@ -513,7 +518,7 @@ class Report:
             if stack.name != main_stack.name:
                 continue
             new = (str(cause) for cause, name in self.repair.accepted if name == service)
-            causes = [*origin.accepted_findings(stack, service), *new]
+            causes = [*self.facts(service).container.behaviour.accept, *new]
             path = ("services", stack.short_name(service))
             setting: Setting = (*path, "x-sim", "accept"), causes
             has_label = "x-sim.accept" in self.facts(service).spec.labels

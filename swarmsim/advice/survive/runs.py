@@ -13,13 +13,13 @@ from swarmsim.analysis.checks.verdict import FAIL, Verdict
 from swarmsim.analysis.checks.violation import violation
 from swarmsim.analysis.report.memory_limits import overcommitted
 from swarmsim.analysis.report.summary import describe_left_behind
+from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.api.values import Micros
 from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.runner.batch.processes import available_processors, workers_are_forked
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.result import Result
 from swarmsim.runner.run import run
-from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.survival.failure_cases import FailureCase, kind_of
@@ -30,7 +30,7 @@ from swarmsim.scenario.workload.variable_mask import VariableMask
 from .deployment import CachedDeployment
 from .diagnose import diagnose
 from .early_stop import EarlyStop
-from .trial import FailureTrials, Policy, Trial
+from .trial import FailureTrials, Policy, ServiceProblem, Trial
 
 #: Holds this worker process's deployment, so that it loads the stack only once.
 _loaded: list[CachedDeployment] = []
@@ -59,7 +59,7 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
         trial.impacts[name] = replace(impact, why=hide(impact.why), stuck=hide(impact.stuck))
     trial.unreachable = unreachable_impacts(history, trial.impacts)
     trial.quorums = quorums(result, trial.impacts)
-    problems = diagnose(result, trial.failure, trial.impacts, policy.within)
+    problems = diagnose(result, trial.failure, trial.impacts, policy)
     trial.problems = [p._replace(effect=hide(p.effect), detail=hide(p.detail), doubt=hide(p.doubt)) for p in problems]
     if kind_of(trial.failure).loses_node and len(result.scenario.hosts) == 1 and policy.is_default:
         trial.problems = [problem for problem in trial.problems if problem.cause is Cause.QUORUM_LOST]
@@ -75,26 +75,29 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
     trial.failing = [problem for problem in trial.problems if policy.fails(problem, decides)]
     not_fired = [f"`{entry}` did not happen: {why}" for entry, why in history.entries.not_fired.items()]
     if trial.failing:
-        trial.state = "FAIL"
-        texts = (
-            f"{short_name(p.service) or 'cluster'}: {p.effect}: {p.detail or p.cause.summary}" for p in trial.failing
-        )
-        trial.reasons = list(dict.fromkeys(texts))
+        trial.state, trial.reasons = "FAIL", _reasons(trial.failing, result.scenario)
     elif not_fired:
         trial.state = "UNKNOWN" if decides or policy.all_kinds_decide else "SKIPPED"
         trial.reasons = not_fired
 
 
+def _reasons(problems: Sequence[ServiceProblem], scenario: Scenario) -> list[str]:
+    short_name = scenario.stack.short_name
+    texts = (f"{short_name(p.service) or 'cluster'}: {p.effect}: {p.detail or p.cause.summary}" for p in problems)
+    return list(dict.fromkeys(texts))
+
+
 def verdicts_of_survive(failure: str, result: Result) -> list[Verdict]:
-    """Return a failed check if the stricter `survive` would fail this run of a scenario with `--failure`."""
+    """Return a failed check for what `survive` adds to the rules of harm in this run of a scenario with `--failure`."""
     trial = Trial(RunSpec(result.scenario.file), result.seed, failure=failure)
     judge(trial, result, Policy(all_kinds_decide=True))
-    if not trial.failing:
+    failing = [problem for problem in trial.failing if not problem.is_harm]
+    if not failing:
         return []
-    first, *others = trial.reasons
+    first, *others = _reasons(failing, result.scenario)
     problems = tuple(
         violation("not-survived", "{text}", text=problem.effect, service=problem.service, variant=str(problem.cause))
-        for problem in trial.failing
+        for problem in failing
     )
     return [Verdict(f"survives {failure}", FAIL, first, details=tuple(others), violations=problems)]
 

@@ -103,7 +103,7 @@ def _ignoring_sigterm(scenario: Scenario, seed: int) -> tuple[dict[str, Impact],
 
     changed = scenario.copy_with(stack=scenario.stack.with_specs(until_killed))
     result = run_until_settled(changed.then(cases_by_name(scenario, ["update"])[0].entries), seed)
-    overlaps = sorted(two_writers(result.history, scenario.services), key=lambda overlap: overlap.length)
+    overlaps = sorted(two_writers(result.history, result.container_specs), key=lambda overlap: overlap.length)
     longest = {o.service: o.length for o in overlaps if o.names[0] == o.names[1]}
     single_writers = [name for name in names if name in longest and not roles(scenario)[name].may_run_twice]
     return _impacts(result, names), {name: longest[name] for name in single_writers}

@@ -5,12 +5,13 @@ A *predicate* is a sentence without its subject, such as `does not come back if 
 
 from collections.abc import Callable, Iterator, Sequence
 
+from swarmsim.advice.findings.folding import how_to_accept
 from swarmsim.advice.findings.kinds import KINDS, Trait, has_trait, is_timed
 from swarmsim.advice.impact.services import Impact
+from swarmsim.api.findings import Category, Cause
 from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.values import Micros
-from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.survival.failure_cases import DURATION_TEXT, LATE_CRASH_SECONDS, FailureGroup, kind_of
 from swarmsim.scenario.workload.data_risks import RiskKind
 from swarmsim.scenario.workload.facts import ServiceFacts
@@ -202,7 +203,9 @@ def reasons(report: Report, symptom: Symptom, everything: bool) -> list[str]:
     within, impact = report.policy.within, symptom.impact
     if within is not None and is_timed(cause) and impact.recovers and impact.longest > within:
         out.append(f"Recovery takes {format_length(impact.longest)}, and --within allows {format_length(within)}.")
-    if not symptom.is_error:
+    if problem.is_doubt and symptom.is_error:
+        out += [problem.doubt, how_to_accept(cause)]
+    elif not symptom.is_error:
         out.append(problem.doubt)
     return list(filter(None, out))
 
@@ -274,7 +277,7 @@ def table_notes(report: Report, table: Sequence[Sequence[str]]) -> list[str]:
     notes = [f"{kind}: {_WHEN[kind].format(node='a node', subject='a node')}" for kind in kinds]
     worst = filter(None, (report.worst(name, group) for name in report.services for group in FailureGroup))
     if not report.exit_code and any(impact.is_permanent for impact, _ in worst):
-        notes.append("`forever` and `crash loop` last until somebody acts, but a guess or your own choice can pass.")
+        notes.append("`forever` and `crash loop` last until somebody acts, but pass if they end with the fault.")
     return notes
 
 

@@ -17,10 +17,10 @@ from collections.abc import Sequence
 from swarmsim.advice.findings import text as findings_text
 from swarmsim.analysis.report.page import node_assumptions
 from swarmsim.analysis.report.summary import MAX_LISTED_NAMES
+from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.api.grouping import group_by
 from swarmsim.blocks import WIDTH, join_sections, paragraph
 from swarmsim.scenario.compose.convert import external_warning
-from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.workload.shapes import Shape
 from swarmsim.scenario.workload.times import TimeSource
 from swarmsim.text import align_table, count_of, format_length, join_and, join_commas, last_line, wrap

@@ -10,9 +10,9 @@ from swarmsim.advice.findings.kinds import Trait, has_trait
 from swarmsim.advice.impact.entry_points import path_unreachable
 from swarmsim.advice.impact.services import Impact
 from swarmsim.analysis.history.downtime import MIN_UPTIME
+from swarmsim.api.findings import Category, Cause
 from swarmsim.api.values import Micros
 from swarmsim.runner.batch.record import RunRecord
-from swarmsim.scenario.compose.findings import Category, Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureCase, kind_of
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind
@@ -41,6 +41,7 @@ class ServiceProblem(NamedTuple):
     accepted: bool = False  # listed in the service's `x-sim: {accept: ...}`
     #: Why a serious harm only warns, and the option or key that would settle it. Complete sentences, or "".
     doubt: str = ""
+    is_harm: bool = False  # by the rules of lasting harm. With a `doubt`, it makes the verdict UNKNOWN.
     risk: DataRisk | None = None  # for a problem with data
     advice: str = ""  # for a flaw of the file, which no run has to show: what to do
     predicate: Predicate | None = None  # the `effect` as the sentence of a finding, if that needs no failure or time
@@ -52,12 +53,18 @@ class ServiceProblem(NamedTuple):
         return cls(cause, service, predicate.form(), (), predicate=predicate, **fields)
 
     def with_acceptance(self, scenario: Scenario) -> ServiceProblem:
-        return self._replace(accepted=bool(self.service) and ServiceFacts(scenario, self.service).accepts(self.cause))
+        return self._replace(
+            accepted=self.accepted or (bool(self.service) and ServiceFacts(scenario, self.service).accepts(self.cause))
+        )
 
     @property
     def is_error(self) -> bool:
-        """Whether it is a serious harm that is certain from the user's own files and nodes."""
-        return self.severe and not self.doubt
+        """Whether it is lasting harm, or otherwise serious and certain from the user's own files and nodes."""
+        return self.is_harm or (self.severe and not self.doubt)
+
+    @property
+    def is_doubt(self) -> bool:
+        return self.is_harm and bool(self.doubt)
 
     @property
     def basis(self) -> Basis:

@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from swarmsim.advice.findings.kinds import is_timed
 from swarmsim.advice.impact.services import Impact
+from swarmsim.api.findings import Category
 from swarmsim.api.grouping import group_by
-from swarmsim.scenario.compose.findings import Category
 from swarmsim.scenario.survival.failure_cases import kind_of
 from swarmsim.text import format_length, join_and
 from .findings import Symptom

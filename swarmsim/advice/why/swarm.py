@@ -5,11 +5,11 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 
 from swarmsim.advice.findings.finding import Fix
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.objects import Endpoint, Node, Task, TaskStatus
 from swarmsim.api.specs import ServiceSpec
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.compose.findings import WorkloadRole
 from swarmsim.scenario.docker_import.convert import SwarmImporter
 from swarmsim.scenario.docker_import.inspect_output import InspectedObjects
 from swarmsim.scenario.docker_import.present import PresentService, PresentSwarm

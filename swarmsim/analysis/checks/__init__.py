@@ -47,11 +47,13 @@ from ..history import History
 from .applications import Applications, FailingContainers
 from .convergence.bound import ConvergenceBound
 from .convergence.check import Convergence
+from .convergence.expected import expects_ending
 from .convergence.limits import SWARMKIT_LIMITS, TimeLimits
 from .convergence.releases import broken_releases, expected_pauses, new_tasks
 from .convergence.watch import ConvergenceWatch
 from .expectations.binding import ScenarioBinding, ScenarioLike
 from .expectations.evaluation import evaluate, holds_now
+from .impact import began_to_last
 from .safety.nothing_in_clear import NothingInClear
 from .safety.raft_safety import RaftSafety
 from .safety.secrets_stay import SecretsStay
@@ -175,10 +177,23 @@ def _verdicts(
         elif e.subject != "convergence":
             verdicts.append(evaluate(e, history, end))
 
+    if Convergence.name not in expected_to_fail:
+        check_verdicts[Convergence.name] = _at_its_ending(check_verdicts[Convergence.name], verdicts, history)
     for name, verdict in check_verdicts.items():
         if getattr(checks[name], "applies", True):
             verdicts.append(_mark_expected(verdict) if name in expected_to_fail else verdict)
     return verdicts
+
+
+def _at_its_ending(convergence: Verdict, others: Sequence[Verdict], history: History) -> Verdict:
+    """Pass *convergence* if the file expects the state in which the swarm ends. Otherwise say when that began."""
+    if convergence.passed:
+        return convergence
+    met = [verdict.expectation for verdict in others if verdict.passed and verdict.expectation]
+    has_own_bound = convergence.expectation is not None and convergence.expectation.bound is not None
+    if not has_own_bound and expects_ending(met, convergence.violations, history):
+        return replace(convergence, state=PASS, seen="the swarm ends as the file expects", details=(), explanation=None)
+    return replace(convergence, at=began_to_last(history, (problem.service for problem in convergence.violations)))
 
 
 def _excuse_pauses(

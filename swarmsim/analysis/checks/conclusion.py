@@ -3,35 +3,29 @@
 The answer to a FAIL or an UNKNOWN is the sentence of the first such verdict. The states that need an operator follow
 it, and then the worst two kinds of impact (`impact.Kind`). Both leave out what the answer states.
 
-The last line stays under 200 characters. The impact gives way from its end, but the answer gets its brief form if that
-makes room for an outage or anything worse. If the brief answer is too long by itself, it loses words from its middle,
-as it ends with what was seen.
+The last line aims at under 200 characters. It drops whole facts, the least important first, and then takes the brief
+form of the answer. It never drops words, lasting harm or an outage, so it is longer if those need more room.
 """
 
 from collections.abc import Iterator, Sequence
-from textwrap import shorten
 from typing import NamedTuple
 
 from swarmsim.blocks import one_line
 from swarmsim.scenario.language.properties import PROPERTIES
 from swarmsim.text import count_of, last_line, strip_error, with_short_digests
+from ..history import History
+from ..history.constraints import explain_for_service
 from ..history.long_runs import is_long
-from .convergence.slots import BROKEN_RELEASE, NO_LEADER, OUTDATED, TOO_MANY
+from .convergence.slots import BROKEN_RELEASE, NO_LEADER, NOT_RUNNING, OUTDATED, TOO_MANY
 from .harms import HarmKind
 from .impact import Impact, Kind, describe_impact, describe_needs, lasting_states
 from .result import RunResult
 from .uptime_summary import describe_lowest
 from .verdict import FAIL, HARM, PASS, UNKNOWN, Verdict
 
-MAX_LINE, MIN_ANSWER = 199, 40
+MAX_LINE = 199
 #: The impact that the sentence of a violation states, by the violation's kind.
-_STATED_BY = {
-    NO_LEADER: Kind.LEADERLESS,
-    HarmKind.NO_COMMIT.value: Kind.LEADERLESS,
-    HarmKind.NO_DATA.value: Kind.DATA,
-    HarmKind.UNREACHABLE.value: Kind.UNREACHABLE,
-    **{harm.value: Kind.MISSING for harm in (HarmKind.REPLICAS, HarmKind.CRASH_LOOP, HarmKind.COMPLETIONS)},
-}
+_STATED_BY = {NO_LEADER: Kind.LEADERLESS, **{harm.value: Kind[harm.states] for harm in HarmKind if harm.states}}
 _ALL_PASSED = {0: "the built-in checks passed", 2: "both expectations were met"}
 
 
@@ -40,51 +34,35 @@ class Conclusion(NamedTuple):
     more: int = 0  # the further verdicts that have an explanation of their own
     impact: tuple[Impact, ...] = ()
     uptime: str = ""  # of a long run
-    needs: tuple[str, ...] = ()  # the states that need an operator, the worst first
+    needs: tuple[str, ...] = ()  # further lasting harm, and the states that need an operator
     brief: str = ""  # see `Explanation.brief`
     more_noun: str = "failure"
 
     def text(self, width: int = MAX_LINE) -> str:
         """Return the answer, and as much of the rest as fits into the width."""
-        more = f", and {count_of(self.more, f'more {self.more_noun}')}" if self.more else ""
-        needs = [more, *(f" · {fact}" for fact in self.needs)]
-        grave = sum(impact.kind <= Kind.DOWN for impact in self.impact) + bool(self.uptime)
-        fitting: dict[int, str] = {}  # the best text for each number of grave facts
-        for answer in map(one_line, (self.answer, self.brief or self.answer)):
-            for facts in self._impacts_to_try():
-                if len(text := " · ".join([answer + "".join(needs), *facts])) <= width:
-                    fitting.setdefault(min(len(facts), grave), text)
-        if fitting:
-            return fitting[max(fitting)]
-        while needs and len("".join(needs)) > width - min(len(answer), MIN_ANSWER):
-            needs.pop()
-        rest = "".join(needs)
-        return _without_middle(answer, width - len(rest)) + rest
+        texts = list(self._texts())
+        return next((text for text in texts if len(text) <= width), texts[-1])
 
-    def _impacts_to_try(self) -> Iterator[list[str]]:
-        """Yield ever fewer impacts, each time with and without the other services that they name."""
-        full, short = [*map(str, self.impact)], [f"{impact.service} {impact.fact}" for impact in self.impact]
-        if self.uptime:  # only lost data and replicas that stay away matter more
-            lasting = sum(impact.kind <= Kind.MISSING for impact in self.impact)
-            full.insert(lasting, self.uptime)
-            short.insert(lasting, self.uptime)
-        for count in range(len(full), -1, -1):
-            for named in range(count, -1, -1):
-                yield full[:named] + short[named:count]
+    def _texts(self) -> Iterator[str]:
+        """Yield ever shorter texts. An outage can do without the other services that it names."""
+        more = f", and {count_of(self.more, f'more {self.more_noun}')}" if self.more else ""
+        lasting = [str(impact) for impact in self.impact if impact.kind <= Kind.MISSING]
+        lasting = [*self.needs, *lasting, *filter(None, [self.uptime])]
+        passing = [impact for impact in self.impact if impact.kind > Kind.MISSING]
+        grave = [impact for impact in passing if impact.kind < Kind.FEWER]
+        for answer in map(one_line, (self.answer, self.brief or self.answer)):
+            for impacts in (passing, grave):
+                for named in range(len(impacts), -1, -1):
+                    shown = (*impacts[:named], *(impact._replace(others="") for impact in impacts[named:]))
+                    yield " · ".join([answer + more, *lasting, *map(str, shown)])
 
     def line(self, start: str, *facts: str, code: int) -> str:
-        """Return a command's last line, which begins with `start`."""
+        """Return a command's last line, which begins with `start`. A PASS keeps all `facts`, as they qualify it."""
         width = MAX_LINE - len(last_line(start, *facts, code=code))
-        if facts and width < MIN_ANSWER:
+        text = self.text(width)
+        if facts and code and len(text) > width:
             return self.line(start, *facts[:-1], code=code)
-        return last_line(start + self.text(width), *facts, code=code)
-
-
-def _without_middle(text: str, width: int) -> str:
-    if len(text) <= width:
-        return text
-    start = shorten(text, max(2, width // 2), placeholder=" …", break_on_hyphens=False)
-    return f"{start} {text[len(start) - width :].split(' ', 1)[-1]}"[:width]
+        return last_line(start + text, *facts, code=code)
 
 
 def conclude(result: RunResult) -> Conclusion:
@@ -97,6 +75,8 @@ def conclude(result: RunResult) -> Conclusion:
         states += [verdict.state] * len(verdict.details) if verdict.name == HARM and verdict.violations else []
         noun = "problem" if UNKNOWN in states else "failure"
         conclusion = Conclusion(explanation.headline, len(states), brief=explanation.brief, more_noun=noun)
+        if unmet := _unmet_constraint(verdict, history):
+            conclusion = conclusion._replace(answer=f"the swarm did not converge: {unmet}", brief=unmet)
     elif verdict is not None:
         conclusion = Conclusion(describe_pass(verdict))
     elif not (count := len(_without_waivers(result))) and expectations_of(result):
@@ -104,12 +84,32 @@ def conclude(result: RunResult) -> Conclusion:
     else:
         conclusion = Conclusion(_ALL_PASSED.get(count, f"all {count} expectations were met"))
     stated = [] if verdict is None else list(_stated_by(verdict, result))
+    impact = tuple(describe_impact(history, stated))
+    harms = _further_harm(result, verdict, {*stated, *((each.kind, each.service) for each in impact)})
     return conclusion._replace(
         answer=with_short_digests(strip_error(conclusion.answer)),
-        impact=tuple(describe_impact(history, stated)),
+        impact=impact,
         uptime=describe_lowest(history) if is_long(history) else "",
-        needs=tuple(describe_needs(history, stated)),
+        needs=(*harms, *describe_needs(history, stated)),
     )
+
+
+def _unmet_constraint(verdict: Verdict, history: History) -> str:
+    """Docker's error counts the nodes that each filter rejects, which hides the one that matters."""
+    first = next(iter(verdict.violations), None)
+    if not verdict.always or verdict.state is not FAIL or first is None or first.kind != NOT_RUNNING:
+        return ""
+    unmet = explain_for_service(history, first.service, history.end)
+    return unmet and f"{first.service} cannot be placed: {unmet}"
+
+
+def _further_harm(result: RunResult, answer: Verdict | None, shown: set[tuple[Kind, str]]) -> Iterator[str]:
+    """Yield the lasting harm that neither the answer nor an impact states. Those of the worst kinds name all."""
+    for verdict in (verdict for verdict in result.verdicts if verdict.name == HARM):
+        for problem in verdict.violations[verdict is answer :]:
+            kind = _STATED_BY.get(problem.kind)
+            if kind is None or (kind > Kind.MISSING and (kind, problem.service) not in shown):
+                yield problem.facts["fact"]
 
 
 def _stated_by(verdict: Verdict, result: RunResult) -> Iterator[tuple[Kind, str]]:

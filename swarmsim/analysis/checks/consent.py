@@ -32,7 +32,7 @@ def accepted_state(e: BoundExpectation, history: History) -> LastState | None:
         return None
     if e.property == "update":
         return LastState.PAUSED if _is_about_last_pause(e, service) else None
-    if not _lasts_to_the_end(e):
+    if not lasts_to_the_end(e):
         return None
     if e.property == "pending" and e.expected[0] > 0:
         return LastState.PENDING
@@ -60,19 +60,19 @@ def accepts_harm(expectations: Sequence[BoundExpectation], harm: Harm, history: 
         return True
     else:
         properties = ("completed",) if harm.kind is HarmKind.COMPLETIONS else ("running", "serving")
-    return any(e.property in properties and _lasts_to_the_end(e) and _allows(e, harm.lowest) for e in own)
+    return any(e.property in properties and lasts_to_the_end(e) and _allows(e, harm.lowest) for e in own)
 
 
 def accepts_stop(expectations: Sequence[BoundExpectation], kind: str, name: str) -> bool:
     """Return whether an expectation lets this service end without replicas, or this node end drained."""
-    own = [e for e in expectations if e.subject == kind and name in e.names and _lasts_to_the_end(e)]
+    own = [e for e in expectations if e.subject == kind and name in e.names and lasts_to_the_end(e)]
     if kind == "node":
         return any(e.property == "availability" and e.expected == "drain" for e in own)
     counts = (e for e in own if e.nodes is None and not e.per and e.property in ("running", "serving"))
     return any(_allows(e, 0) for e in counts)
 
 
-def _lasts_to_the_end(e: BoundExpectation) -> bool:
+def lasts_to_the_end(e: BoundExpectation) -> bool:
     return e.until is None and e.must_last and not e.is_moment
 
 

@@ -1,27 +1,31 @@
 """Defines the lasting harm for which the check *harm* fails, as plain data. `judging/harm.py` is that check."""
 
 from enum import Enum
-from typing import NamedTuple
+from typing import Any, NamedTuple, Self
 
 from swarmsim.api.values import Micros
 
 
 class HarmKind(Enum):
-    """The value is the kind of the violation."""
+    """A row has the kind of the violation, and the name of the `impact.Kind` that its sentence states, if any."""
+
+    states: str
+    is_about_data: bool
+
+    def __new__(cls, name: str, states: str = "", is_about_data: bool = False) -> Self:
+        kind = object.__new__(cls)
+        kind._value_, kind.states, kind.is_about_data = name, states, is_about_data
+        return kind
 
     NO_START = "no-start"
-    TWO_WRITERS = "two-writers"
-    SPLIT_DATA = "split-data"
-    NO_DATA = "started-without-data"
-    REPLICAS = "too-few-replicas"
-    CRASH_LOOP = "crash-loop"
-    COMPLETIONS = "too-few-completions"
-    UNREACHABLE = "unreachable"
-    NO_COMMIT = "leader-cannot-commit"
-
-    @property
-    def is_about_data(self) -> bool:
-        return self in (HarmKind.TWO_WRITERS, HarmKind.SPLIT_DATA, HarmKind.NO_DATA)
+    TWO_WRITERS = "two-writers", "", True
+    SPLIT_DATA = "split-data", "", True
+    NO_DATA = "started-without-data", "DATA", True
+    REPLICAS = "too-few-replicas", "MISSING"
+    CRASH_LOOP = "crash-loop", "MISSING"
+    COMPLETIONS = "too-few-completions", "MISSING"
+    UNREACHABLE = "unreachable", "UNREACHABLE"
+    NO_COMMIT = "leader-cannot-commit", "LEADERLESS"
 
     @property
     def properties(self) -> tuple[str, ...]:
@@ -33,6 +37,8 @@ class HarmKind(Enum):
 
 
 class Harm(NamedTuple):
+    """What a rule has found, and its answer: no harm if it `is_harmless`, a doubt if it has one, and otherwise harm."""
+
     kind: HarmKind
     service: str  # "" for the managers
     fact: str  # a sentence without a full stop
@@ -44,6 +50,15 @@ class Harm(NamedTuple):
     doubt: str = ""  # a clause that says why the run cannot decide it
     reason: str = ""  # follows the fact after a colon
     advice: str = ""  # a sentence without a full stop
+    is_harmless: bool = False  # `plan` and `survive` may still warn of it
+    remark: str = ""  # sentences on a guess that the answer rests on, with the line that would settle it
+    is_accepted: bool = False  # by the service's `x-sim`
+    other: str = ""  # the service whose data it shares or takes over, if that is another one
+    evidence: Any = None  # the `DataRisk`, `Flaw`, `VersionRisk` or `Overlap`, from which a finding is worded
+
+    @property
+    def counts(self) -> bool:
+        return not (self.is_harmless or self.is_accepted)
 
     @property
     def headline(self) -> str:

@@ -7,7 +7,7 @@ with fewer replicas. A service's outage is told once, as the longer of its times
 No leader, a paused update and a job that keeps failing are listed apart, because they need an operator.
 """
 
-from collections.abc import Container, Iterator
+from collections.abc import Container, Iterable, Iterator
 from enum import IntEnum, auto
 from typing import NamedTuple
 
@@ -15,12 +15,12 @@ from swarmsim.api.grouping import group_by
 from swarmsim.api.states import UPDATE_PAUSED, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_length, format_rough, join_and
-from ..history import History, View
+from ..history import History
 from ..history.downtime import time_at_lowest
 from ..history.endings import Ending, work_at_end
 from ..history.long_runs import is_long
 from ..history.requests import losses_by_service
-from ..history.step_function import Period, period_at
+from ..history.step_function import FOREVER, period_at
 
 MAX_KINDS = 2
 _JOB_ENDINGS = (TaskState.COMPLETE, TaskState.FAILED, TaskState.REJECTED)
@@ -79,7 +79,7 @@ def _outages(history: History) -> Iterator[Impact]:
         work = work_at_end(history, name)
         if work.ending is Ending.FINISHED:
             continue
-        kind, periods = Kind.DOWN, [p for p in downtime.down_periods if not _is_first_start(history, name, p)]
+        kind, periods = Kind.DOWN, list(downtime.down_periods)
         if history.is_longer_unreachable(name):
             seen = history.unreachable[name]
             if format_time(seen.total_down) != format_time(downtime.total_down):
@@ -96,19 +96,6 @@ def _outages(history: History) -> Iterator[Impact]:
             if time_at_lowest(history, name, worst) < total:
                 fact = f"lacked replicas for {format_time(total)}, at worst {count}"
             yield Impact(Kind.FEWER, total, name, fact)
-
-
-def _is_first_start(history: History, name: str, down: Period) -> bool:
-    """Return whether the period ended with the service's first replica, and nothing held that one up.
-
-    Only an outage that never ends includes such a start, and its `lowest` leaves it out.
-    """
-    record, first = history.replicas.of(name), history.downtime[name].outages[0]
-    if not first.lowest or any(count for _, _, count in record.counts[View.AVAILABLE].spans(0, down.until)):
-        return False
-    held_up = {loss.replica for loss in history.interruptions(View.AVAILABLE).get(name, ()) if loss.at < down.until}
-    statuses = (replica.status.at(down.until) for replica in record.replicas.values() if replica.name not in held_up)
-    return any(status is not None and status.reason in View.AVAILABLE.value for status in statuses)
 
 
 def describe_impact(history: History, stated: Container[tuple[Kind, str]] = ()) -> list[Impact]:
@@ -135,6 +122,16 @@ def lasting_states(history: History) -> dict[tuple[Kind, str], Micros]:
         if service.update.now in UPDATE_PAUSED and not service.removed:
             states[Kind.PAUSED, name] = service.update.times[-1]
     return states
+
+
+def began_to_last(history: History, services: Iterable[str]) -> Micros | None:
+    """Return when the first of the outages and paused updates began with which these services end. "" is the swarm."""
+    names = set(services)
+    times = [since for (_, name), since in lasting_states(history).items() if name in names]
+    for name in names & history.downtime.keys():
+        times += [loop.since for loop in history.crash_loops.of(name) if loop.until == FOREVER]
+        times += [outage.since for outage in history.downtime[name].outages if not outage.is_over]
+    return min(times, default=None)
 
 
 def describe_needs(history: History, stated: Container[tuple[Kind, str]] = ()) -> Iterator[str]:

@@ -30,6 +30,12 @@ class RunResult(Protocol):
     def container_specs(self) -> Mapping[str, ContainerSpec]: ...  # of the containers that were started, by task ID
 
     @property
+    def stored_specs(self) -> Any: ...  # see `data.stored_specs`
+
+    @property
+    def successions(self) -> Sequence[Any]: ...  # see `data.successions`
+
+    @property
     def state(self) -> str: ...
 
     @property

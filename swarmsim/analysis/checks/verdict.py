@@ -110,7 +110,7 @@ class Verdict:
     details: tuple[str, ...] = ()  # further lines of text, such as the parts of the convergence bound
     always: bool = False  # whether it is from a check that runs in every scenario
     broken: tuple[Broken, ...] = ()  # the places of the violations in the trace, where they are known
-    at: Micros | None = field(default=None, repr=False)  # the time at which an expectation failed
+    at: Micros | None = field(default=None, repr=False)  # when an expectation failed, or lasting harm began
     deadline: Micros | None = field(default=None, repr=False)  # the limit that was missed, or that a recovery met
     #: The violations as data. `seen` and `details` describe them as text.
     violations: tuple[Violation, ...] = field(default=(), repr=False)
@@ -144,6 +144,8 @@ class Verdict:
         """The time from which the FAIL was certain, or None if only the end of the run decided it."""
         if self.broken and self.name != "applications":  # a container may recover
             return self.broken[0].at
+        if self.always or self.name == HARM:
+            return None
         return self.at if self.exceeded_at is None else self.exceeded_at
 
     @property

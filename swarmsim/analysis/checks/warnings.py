@@ -10,12 +10,13 @@ from typing import NamedTuple
 FAULT, X_SIM, SETTING, METHOD, EXPECTATION = "fault", "x-sim", "set", "method", "expectation"
 CONDITION, COMPONENT, LOOP, NAME, COMMAND = "when", "component", "loop", "name", "command"
 FILE, REPEATED, NO_WAIT, ROLLOUT, UNIT = "file", "repeated", "no-wait", "rollout", "unit"
+ONLY_FIRST = "only-first"
 #: The subject of these is the whole warning: about the file, the nodes' memory, and the run of the user's program.
 SCENARIO, MEMORY, PROGRAM = "scenario", "memory", "program"
 #: The kinds that matter even if only one seed has them.
 _WITH_ANY_SEED = (MEMORY, PROGRAM, UNIT)
 #: The kinds that are no warnings in a run's report, because they make a verdict UNKNOWN.
-UNTESTED = (EXPECTATION, CONDITION, COMPONENT)
+UNTESTED = (EXPECTATION, CONDITION, COMPONENT, ONLY_FIRST)
 _MESSAGE_BY_KIND = {
     FAULT: "hit nothing",
     X_SIM: "was not used",

@@ -21,8 +21,9 @@ is interrupted (see `starts`). A period without a loss is an ordinary start, how
 3. Outages less than a second apart are one, including the time between them. A container that lives for less than a
    second does not end an outage in the last second of a run either.
 
-The service is *down* in the parts of an outage without an available task; parts less than a second apart are one. It is
-*degraded* in the other parts, except those shorter than 50 ms in an outage in which it is also down.
+The service is *down* in the parts of an outage without an available task; parts less than a second apart are one. The
+wait for its very first replica does not count, unless an entry came first. It is *degraded* in the other parts,
+except those shorter than 50 ms in an outage in which it is also down.
 
 If the run begins in the state of a `now` section, the measures begin there too, and a missing replica counts as lost.
 
@@ -33,7 +34,7 @@ until the other two are up at 22 s, and degraded until the replacement is up.
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
-from itertools import groupby, pairwise
+from itertools import dropwhile, groupby, pairwise
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
@@ -217,13 +218,29 @@ def _downtime(history: History, name: str, view: View, outages: Sequence[Service
     all_down = [Period(since, until) for since, until, numbers in spans if not any(numbers)]
     down: list[Period] = []
     degraded: list[Period] = []
-    for outage in outages:
+    for index, outage in enumerate(outages):
         periods = _down_during(outage, all_down)
+        if periods and (usual := _usual_first_starts(history, name, view, periods[0])):
+            ramp = counts[view].spans(periods.pop(0).until, outage.until)
+            after_ramp = dropwhile(lambda count: count < usual, (count for _, _, count in ramp))
+            outages[index] = outage._replace(lowest=min(after_ramp, default=outage.lowest))
         if exits_soon and periods and end - periods[-1].until < MIN_UPTIME:
             periods[-1] = Period(periods[-1].since, end)
         down += periods
         degraded += [gap for gap in _gaps(outage, periods) if not periods or gap.length >= MIN_DEGRADED_TIME]
     return Downtime(tuple(outages), tuple(down), tuple(degraded))
+
+
+def _usual_first_starts(history: History, name: str, view: View, down: Period) -> int:
+    """Return how many replicas nothing held up, if the period ended with one of them as the service's very first."""
+    record = history.replicas.of(name)
+    is_disturbed = history.entries.restored or any(action.at < down.until for action in history.entries.actions[:1])
+    if is_disturbed or any(count for _, _, count in record.counts[View.AVAILABLE].spans(0, down.until)):
+        return 0
+    held_up = {loss.replica for loss in history.interruptions(view).get(name, ()) if loss.at <= down.until}
+    statuses = (replica.status.at(down.until) for replica in record.replicas.values() if replica.name not in held_up)
+    usual = [status.reason for status in statuses if status is not None]
+    return len(usual) if any(reason in view.value for reason in usual) else 0
 
 
 def _gaps(outage: ServiceOutage, down: Sequence[Period]) -> Iterator[Period]:

@@ -59,8 +59,9 @@ def work_at_end(history: History, name: str) -> Work:
     if service.event is None or service.event.condition == "any" or service.running.now >= desired:
         return Work(Ending.RUNS, available, desired)
     if not service.event.ends_alone and name in history.application.jobs:
-        # Its `run` time is unknown, so it is enough that it has started.
-        if all(task.has_answered for task in record.tasks[-desired:]):
+        # Its `run` time is unknown, so it is enough that it has started, or had finished before the run.
+        current = ((task, e) for task in record.tasks if (e := task.stored) and e.template == service.event.template)
+        if len({task.name for task, e in current if task.has_answered or e.now is TaskState.COMPLETE}) >= desired:
             return Work(Ending.FINISHED, desired, desired)
     elif is_meant_to_finish(service) or name in history.application.jobs:
         if name in history.application.jobs:  # one with a published port is not available once it has finished
@@ -78,12 +79,14 @@ def has_finished(history: History, name: str) -> bool:
 
 
 def exits_as_meant(history: History, name: str) -> bool:
-    """Return whether a one-off task has finished, or a service without a port is restarted after each clean exit."""
+    """Return whether a one-off task has finished, or a service that is no server is restarted after each clean exit."""
     service = history.services.by_name[name]
     spec = service.event
     if spec is None or spec.condition != "any":
         return work_at_end(history, name).ending is Ending.FINISHED
     if not spec.ends_alone or spec.ports or spec.has_host_port or service.used_to_keep_running:
+        return False
+    if name in history.application.servers and not finishes_with_code_0(spec):
         return False
     exits = (task.latest.get(ContainerExited) for task in history.replicas.of(name).tasks)
     last_exits = {ended.event.name: ended.event for ended in exits if ended is not None}

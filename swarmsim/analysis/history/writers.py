@@ -5,13 +5,14 @@ same everywhere, but is checked only if the service should have a single writer 
 shared volume are assumed to be designed for that.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.mounts import shared_data
-from swarmsim.api.specs import Replicated, ServiceSpec
+from swarmsim.api.specs import ContainerSpec
 from swarmsim.api.values import Micros
 from swarmsim.trace.events import ContainerExited, ContainerStarted, DataMounted
+from swarmsim.trace.recorder import Recorded
 
 if TYPE_CHECKING:
     from . import History
@@ -33,59 +34,53 @@ class TwoWriters(NamedTuple):
         return self.until - self.since
 
 
-def two_writers(history: History, specs: Mapping[str, ServiceSpec]) -> list[TwoWriters]:
-    """Return all overlaps in order. Shared volumes are read from `specs`, and local ones from the trace."""
-    # Task -> its node-local sources, until it starts.
-    local: dict[str, tuple[str, ...]] = {}
-    writing: dict[tuple[str, ...], dict[str, ContainerStarted]] = {}  # storage -> the running containers, by task
-    # Task -> the keys that `_storages` yields for it.
-    storages: dict[str, list[tuple[str, ...]]] = {}
+#: A volume or path, the node that has it or "" if it is shared, and whatever else tells its copies apart.
+Storage = tuple[str, ...]
+
+
+def two_writers(history: History, containers: Mapping[str, ContainerSpec]) -> list[TwoWriters]:
+    """Return the overlaps within each service. Shared volumes are read from the specs of the tasks' containers."""
+    local = {recorded.event.task: recorded.event.sources for recorded in history.trace.of(DataMounted)}
+
+    def storages(start: Recorded[ContainerStarted]) -> Iterator[Storage]:
+        e = start.event
+        # A source can be a template. With `{{.Task.ID}}` each task has its own storage, and with any other, each slot.
+        for source in local.get(e.task, ()):
+            if "{{.Task.ID}}" not in source.replace(" ", ""):
+                yield source, e.node, e.service, e.name if "{{" in source else ""
+        for source in shared_data(containers[e.task]) if e.task in containers else ():
+            service = history.services.by_name[e.service]
+            if (service.mode, service.desired.at(start.at)) == ("replicated", 1) or ".Task.Slot" in source:
+                yield source, "", e.service, e.name
+
+    return overlaps_on(history, storages)
+
+
+def overlaps_on(
+    history: History, storages_of: Callable[[Recorded[ContainerStarted]], Iterable[Storage]]
+) -> list[TwoWriters]:
+    """Return the periods in which two containers had the same storage, in order."""
+    writing: dict[Storage, dict[str, ContainerStarted]] = {}  # the running containers, by task
+    storages: dict[str, list[Storage]] = {}  # by task
     overlaps: list[TwoWriters] = []
     still_open: dict[str, list[int]] = {}  # task -> indexes of its overlaps
-    for recorded in history.trace.of(DataMounted, ContainerStarted, ContainerExited):
+    for recorded in history.trace.of(ContainerStarted, ContainerExited):
         e = recorded.event
-        if type(e) is DataMounted:
-            local[e.task] = e.sources
-        elif type(e) is ContainerStarted:
-            storages[e.task] = list(dict.fromkeys(_storages(e, local.pop(e.task, ()), specs.get(e.service))))
-            for storage in storages[e.task]:
-                others = writing.setdefault(storage, {})
-                if others:
-                    # Pair it with the writer in its own slot if there is one, or else with the oldest writer.
-                    in_same_slot = (writer for writer in others.values() if writer.name == e.name)
-                    other = next(in_same_slot, next(iter(others.values())))
-                    for task in (other.task, e.task):
-                        still_open.setdefault(task, []).append(len(overlaps))
-                    _, source, _, _ = storage
-                    names, nodes = (other.name, e.name), (other.node, e.node)
-                    overlaps.append(
-                        TwoWriters(
-                            service=e.service,
-                            source=source,
-                            names=names,
-                            nodes=nodes,
-                            since=recorded.at,
-                            until=history.end,
-                            seq=recorded.seq,
-                        )
-                    )
-                others[e.task] = e
-        else:
+        if type(e) is ContainerExited:
             for storage in storages.pop(e.task, ()):
                 del writing[storage][e.task]
             for i in still_open.pop(e.task, ()):
                 overlaps[i] = overlaps[i]._replace(until=min(overlaps[i].until, recorded.at))
+            continue
+        storages[e.task] = list(dict.fromkeys(storages_of(recorded)))
+        for storage in storages[e.task]:
+            if others := writing.setdefault(storage, {}):
+                # Pair it with the writer in its own slot if there is one, or else with the oldest writer.
+                in_same_slot = (writer for writer in others.values() if writer.name == e.name)
+                other = next(in_same_slot, next(iter(others.values())))
+                for task in (other.task, e.task):
+                    still_open.setdefault(task, []).append(len(overlaps))
+                names, nodes = (other.name, e.name), (other.node, e.node)
+                overlaps.append(TwoWriters(e.service, storage[0], names, nodes, recorded.at, history.end, recorded.seq))
+            others[e.task] = e
     return [overlap for overlap in overlaps if overlap.length]
-
-
-def _storages(e: ContainerStarted, local: tuple[str, ...], spec: ServiceSpec | None) -> Iterator[tuple[str, ...]]:
-    """Yield a key (service, source, node, slot) for each volume or path that the container writes to."""
-    # A source can be a template. With `{{.Task.ID}}` each task has its own storage, and with any other, each slot.
-    for source in dict.fromkeys(local):
-        if "{{.Task.ID}}" not in source.replace(" ", ""):
-            yield e.service, source, e.node, e.name if "{{" in source else ""
-    if spec is None:
-        return
-    for source in shared_data(spec.task.container):
-        if spec.mode == Replicated(1) or ".Task.Slot" in source:
-            yield e.service, source, "", e.name

@@ -1,124 +1,203 @@
-"""Finds the harm to data in a run. The rules in `scenario/workload` decide what is an error, as they do for `plan`."""
+"""The rules of harm to data. They read the stored specs and the trace, and ask `scenario/workload` what matters."""
 
-from collections.abc import Iterator
-from copy import copy
-from dataclasses import replace
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
+from swarmsim.api.findings import Cause
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.specs import ContainerSpec
-from swarmsim.scenario.compose.findings import Cause
-from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.data_layout import data_layout
-from swarmsim.scenario.workload.data_risks import data_risks
-from swarmsim.scenario.workload.facts import ServiceFacts, versions
-from swarmsim.scenario.workload.flaws import database_copies, refused_start
+from swarmsim.scenario.workload.data_risks import DataRisk, data_risks, gets_old_files, offer_to_share
+from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
+from swarmsim.scenario.workload.flaws import Flaw, database_copies, made_read_only, refused_start
 from swarmsim.scenario.workload.roles import roles
-from swarmsim.scenario.workload.writers import WriterRisk, cause_of_overlap, needs_single_writer
+from swarmsim.scenario.workload.storage import label_of
+from swarmsim.scenario.workload.versions import minds_version, version_risk
+from swarmsim.scenario.workload.writers import (
+    WriterCause,
+    WriterRisk,
+    are_rival_stores,
+    minds_two_writers,
+    needs_single_writer,
+)
 from swarmsim.text import capitalize_first, format_length, join_and
-from swarmsim.trace.events import ContainerStarted, ServiceChanged
 from ..checks.harms import Harm, HarmKind
-from ..history.writers import two_writers
+from ..data.stored_specs import StoredSpecs
+from ..data.successions import Start, Succession
+from ..history.traffic import service_of
+from ..history.writers import Storage, TwoWriters, overlaps_on, two_writers
 from ..invariants.result import FinishedRun
-from ..report.lost_data import harmful_starts
+
+_GUESS = "but that rests on a guess"
 
 
-def data_harms(result: FinishedRun) -> Iterator[Harm]:
-    services = result.history.services.by_name
-    defining = {name: version for version in versions(result.scenario) for name in version.services if name in services}
-    yield from _refused_starts(result)
-    yield from _two_writers(result, defining)
-    for name, version in defining.items():
-        yield from _separate_databases(result, version, name)
-        yield from _separate_volumes(result, ServiceFacts(version, name))
-    yield from _starts_without_data(result)
+class Overlap(NamedTuple):
+    period: TwoWriters
+    cause: WriterCause
 
 
-def is_accepted_in_stack(harm: Harm, scenario: Scenario) -> bool:
-    services = (ServiceFacts(each, harm.service) for each in versions(scenario) if harm.service in each.services)
-    return any(facts.accepts(Cause(cause)) for facts in services for cause in harm.causes)
+def from_flaw(kind: HarmKind, cause: Cause, name: str, at: int, flaw: Flaw) -> Harm:
+    harm = Harm(kind, name, f"{name} {flaw.effect}", at, (cause,), reason=flaw.reason, evidence=flaw)
+    return harm._replace(advice=capitalize_first(flaw.advice), is_harmless=bool(flaw.doubt), remark=flaw.doubt)
 
 
-def _refused_starts(result: FinishedRun) -> Iterator[Harm]:
+def refused_starts(result: FinishedRun) -> Iterator[Harm]:
     """Report the simulated containers that the real image would have refused to start."""
+    stored: StoredSpecs = result.stored_specs
+    predecessors = {each.new.seq: each.old for each in result.successions}
     previous: dict[str, ContainerSpec] = {}
-    specs = result.container_specs
-    written = {spec.task.container.image for each in versions(result.scenario) for spec in each.services.values()}
-    for start in (start for start in result.trace.of(ContainerStarted) if start.event.task in specs):
-        name, container = start.event.service, specs[start.event.task]
-        if (image := container.image.partition("@")[0]) in written:  # the simulated registry has added any digest
-            container = replace(container, image=image)
-        if flaw := refused_start(container, previous.get(name)):
-            harm = Harm(HarmKind.NO_START, name, f"{name} {flaw.effect}", start.at, (Cause.NO_START,))
-            yield harm._replace(reason=flaw.reason, advice=capitalize_first(flaw.advice))
+    for start in stored.starts:
+        name, container = start.event.service, stored.container(start)
+        old = stored.container(predecessors[start.seq]) if start.seq in predecessors else previous.get(name)
+        if container != old and (flaw := refused_start(container, old)):
+            yield from_flaw(HarmKind.NO_START, Cause.NO_START, name, start.at, flaw)
         previous[name] = container
 
 
-def _starts_without_data(result: FinishedRun) -> list[Harm]:
-    harms = []
-    for start, risks in harmful_starts(result):
-        if certain := [risk for risk in risks if risk.is_certain]:
-            name = start.event.service
-            reason = result.history.data.describe_at(name, start.at) or certain[0].reason
-            fact = f"{name} started without its data"
-            harm = Harm(HarmKind.NO_DATA, name, fact, start.at, (Cause.EMPTY_VOLUME,), "starts_without_data: 0..")
-            harms.append(harm._replace(reason=reason, rests_on_nodes=all(risk.kind.is_about_nodes for risk in certain)))
+def unusable_data(result: FinishedRun) -> Iterator[Harm]:
+    """Report a store that finds its files, but cannot write them, or open them with its new version."""
+    stored: StoredSpecs = result.stored_specs
+    for old, new, *_ in result.successions:
+        before, after, name = stored.layout(old), stored.layout(new), new.event.service
+        if before is after:
+            continue
+        facts = stored.facts(name, new.seq)
+        if flaw := made_read_only(before.container, facts):
+            yield from_flaw(HarmKind.NO_START, Cause.NO_START, name, new.at, flaw)
+        role = roles(stored.scenario_at(old.seq))[old.event.service]
+        risk = version_risk(before.container, after.container) if minds_version(role, after.container) else None
+        # Somebody may have converted the files while the service was scaled to 0.
+        desired = result.history.services.by_name[name].desired.spans(old.at, new.at)
+        was_stopped = name == old.event.service and not all(count for _, _, count in desired)
+        if risk and risk.is_certain and gets_old_files(before, after) and not was_stopped:
+            harm = Harm(HarmKind.NO_START, name, f"{name} does not start on its old data", new.at, (Cause.NO_START,))
+            yield harm._replace(reason=risk.reason.removesuffix("."), advice=risk.advice.removesuffix("."))
+
+
+def starts_without_data(result: FinishedRun) -> list[Harm]:
+    harms = [_without_data(result, each, each.risks[0]) for each in result.successions if each.risks]
     return sorted(harms, key=lambda harm: harm.rests_on_nodes)
 
 
-def _two_writers(result: FinishedRun, defining: dict[str, Scenario]) -> Iterator[Harm]:
+def _without_data(result: FinishedRun, succession: Succession, worst: DataRisk) -> Harm:
+    old, new, name = succession.old.event, succession.new, succession.new.event.service
+    fact = f"{name} started without its data" + ("" if old.service == name else f" from {old.service}")
+    reason = result.history.data.describe_at(name, new.at) if worst.is_certain else ""
+    advice = ""
+    if worst.kind.is_about_nodes and worst.old is not None:
+        group = [member.name for member in result.stored_specs.facts(name, new.seq).data_group]
+        pin = f"Pin {name} to {old.node}, which has its data" if len(group) < 2 else _pin_together(group)
+        advice = f"{pin}. {offer_to_share(worst.old)}".rstrip(". ")
+    return Harm(
+        HarmKind.NO_DATA,
+        name,
+        fact,
+        new.at,
+        (Cause.EMPTY_VOLUME,),
+        "starts_without_data: 0..",
+        rests_on_nodes=all(risk.kind.is_about_nodes for risk in succession.risks if risk.is_harm),
+        doubt="" if worst.is_certain else _GUESS,
+        reason=reason or worst.reason,
+        advice=advice,
+        is_harmless=not worst.is_harm,
+        remark=worst.doubt,
+        other="" if old.service == name else old.service,
+        evidence=worst,
+    )
+
+
+def _pin_together(services: Iterable[str]) -> str:
+    return f"Pin {join_and(sorted(services))} to the one node that has their data"
+
+
+def writers_of_one_service(result: FinishedRun) -> Iterator[Harm]:
     history = result.history
-    for overlap in two_writers(history, {name: version.services[name] for name, version in defining.items()}):
-        name, service = overlap.service, history.services.by_name[overlap.service]
-        if name not in defining or (write := service.spec_at(overlap.seq)) is None:
-            continue
-        facts = _facts_after(result, defining[name], write)
-        cause = cause_of_overlap(
-            starts_first=facts.starts_first and service.is_updating(overlap.seq),
-            are_replicas=len(set(overlap.names)) > 1,
-            outlasted_wait=any(wait.recorded.seq == overlap.seq for wait in history.expired_waits),
-        )
-        if needs_single_writer(facts, overlap.source) and WriterRisk(cause, roles(facts.scenario)[name]).is_error:
-            fact = f"{name} had two writers on {overlap.source} for {format_length(overlap.length)}"
-            yield Harm(HarmKind.TWO_WRITERS, name, fact, overlap.since, (Cause.TWO_WRITERS,))
+    for period in two_writers(history, result.container_specs):
+        name = period.service
+        facts = result.stored_specs.facts(name, period.seq)
+        if facts.starts_first and history.services.by_name[name].is_updating(period.seq):
+            cause = WriterCause.START_FIRST
+        elif len(set(period.names)) > 1:
+            cause = WriterCause.REPLICAS
+        elif any(wait.recorded.seq == period.seq for wait in history.expired_waits):
+            cause = WriterCause.SLOW_STOP
+        else:
+            cause = WriterCause.STALE
+        risk = WriterRisk(cause, facts)
+        is_locked_out = cause is WriterCause.STALE and risk.role.locks_data and len(set(period.nodes)) == 1
+        if needs_single_writer(facts, period.source) and not is_locked_out:
+            how = ", as its replicas share it" if cause is WriterCause.REPLICAS else ""
+            how = how or f" for {format_length(period.length)}"
+            yield _two_writers(f"{name} had two writers on {period.source}{how}", period, risk)
 
 
-def _separate_databases(result: FinishedRun, version: Scenario, name: str) -> Iterator[Harm]:
-    """Report a database that is no cluster, and ran with several replicas."""
-    service = result.history.services.by_name[name]
-    spans = service.running.spans(0, result.history.end + 1)
-    at = next((at for at, _, count in spans if count > 1 and service.desired.at(at) > 1), None)
-    if at is None or not roles(version)[name].store:
+def writers_of_two_services(result: FinishedRun) -> Iterator[Harm]:
+    """Report two stores on the same files, and a renamed service whose old container goes on writing."""
+    stored: StoredSpecs = result.stored_specs
+    if len({start.event.service for start in stored.starts if result.container_specs[start.event.task].mounts}) < 2:
         return
-    facts = _facts_after(result, version, service.spec_at_time(at))
-    for cause, flaw in database_copies(facts):
-        if not flaw.doubt or (facts.replicas is None and facts.option_for_nodes):
+    renamed = {(each.old.event.service, each.new.event.service) for each in result.successions}
+    labels: dict[str, str] = {}
+
+    def storages(start: Start) -> Iterator[Storage]:
+        layout, facts = stored.layout(start), stored.facts(start.event.service, start.seq)
+        role = roles(facts.scenario)[facts.name]
+        is_renamed = any(facts.name in pair for pair in renamed if len(set(pair)) > 1)
+        for files, mount in layout.own_files.items() if role.needs_one_writer or is_renamed else ():
+            labels[files] = label_of(mount)
+            if "{{" not in files:
+                yield files, start.event.node if mount.local_data in facts.local_data else ""
+
+    for period in overlaps_on(result.history, storages):
+        other, facts = (stored.facts(service_of(name), period.seq) for name in period.names)
+        is_rival = are_rival_stores(other, facts) or (other.name, facts.name) in renamed
+        if other is not facts and is_rival and minds_two_writers(roles(facts.scenario)[facts.name]):
+            period = period._replace(source=labels[period.source])
+            fact = f"{facts.name} and {other.name} wrote to the same files in {period.source}"
+            harm = _two_writers(fact, period, WriterRisk(WriterCause.SECOND_SERVICE, facts))._replace(other=other.name)
+            is_local = period.source in facts.local_data
+            if is_local and "--label" in (facts.option_for_nodes, other.option_for_nodes):  # such a label is on few
+                harm = harm._replace(is_harmless=True, remark=doubt_about_nodes("--label"))
+            yield harm._replace(rests_on_nodes=is_local and not facts.is_confined)
+
+
+def _two_writers(fact: str, period: TwoWriters, risk: WriterRisk) -> Harm:
+    causes = (Cause.STALE_WRITER, Cause.TWO_WRITERS) if risk.cause is WriterCause.STALE else (Cause.TWO_WRITERS,)
+    harm = Harm(HarmKind.TWO_WRITERS, period.service, fact, period.since, causes, evidence=Overlap(period, risk.cause))
+    return harm._replace(is_harmless=not risk.is_harm, doubt=_GUESS if risk.doubt else "", remark=risk.doubt)
+
+
+def separate_databases(result: FinishedRun) -> Iterator[Harm]:
+    """Report a database that is no cluster, and ran with several replicas."""
+    stored: StoredSpecs = result.stored_specs
+    first: dict[ServiceFacts, int] = {}
+    for start in stored.starts:
+        service = result.history.services.by_name[start.event.service]
+        if service.running.at(start.at) > 1 and service.desired.at(start.at) > 1:
+            first.setdefault(stored.facts(service.name, start.seq), start.at)
+    for facts, at in first.items():
+        for cause, flaw in database_copies(facts):
             needs_nodes = facts.replicas is None or (cause is Cause.SPLIT_DATA and bool(facts.data_mounts))
-            fact = f"{name} {flaw.effect}"
-            yield Harm(HarmKind(cause.value), name, fact, at, (cause,), rests_on_nodes=needs_nodes, reason=flaw.reason)
+            yield from_flaw(HarmKind(cause.value), cause, facts.name, at, flaw)._replace(rests_on_nodes=needs_nodes)
 
 
-def _separate_volumes(result: FinishedRun, facts: ServiceFacts) -> Iterator[Harm]:
+def separate_volumes(result: FinishedRun) -> Iterator[Harm]:
     """Report a service that ran on a node without the local data which another service writes for it."""
+    stored: StoredSpecs = result.stored_specs
     causes = (Cause.SPLIT_DATA, Cause.EMPTY_VOLUME)
-    for writer in (other for other in facts.neighbours if not any(map(other.accepts, causes))):
-        starts = list(result.trace.of(ContainerStarted))
-        nodes = sorted({start.event.node for start in starts if start.event.service == writer.name})
-        apart = next((s for s in starts if s.event.service == facts.name and s.event.node not in nodes), None)
-        if apart is None or not nodes or (facts.data_sources and facts.name < writer.name):  # tell it for one of two
-            continue
-        layout = data_layout(writer.scenario, writer.name)
-        for risk in data_risks(layout.with_data_on(nodes[0]), layout.running_on(apart.event.node)):
-            if risk.is_certain and risk.place in facts.local_storage:
+    starts = group_pairs((start.event.service, start) for start in stored.starts)
+    for facts in dict.fromkeys(stored.facts(start.event.service, start.seq) for start in stored.starts):
+        for writer in (other for other in facts.neighbours if other.name in starts):
+            nodes = sorted({start.event.node for start in starts[writer.name]})
+            apart = next((start for start in starts[facts.name] if start.event.node not in nodes), None)
+            if apart is None or (facts.data_sources and facts.name < writer.name):  # tell it for one of two
+                continue
+            layout = data_layout(writer.scenario, writer.name)
+            risks = data_risks(layout.with_data_on(nodes[0]), layout.running_on(apart.event.node))
+            if risk := next((risk for risk in risks if risk.place in facts.local_storage), None):
                 places = f"{facts.name} on {apart.event.node} and {writer.name} on {join_and(nodes)}"
-                fact = f"{places} have separate copies of {risk.place}"
-                yield Harm(HarmKind.SPLIT_DATA, facts.name, fact, apart.at, causes, rests_on_nodes=True)
-
-
-def _facts_after(result: FinishedRun, version: Scenario, write: ServiceChanged) -> ServiceFacts:
-    """Return the facts of a service with the container, replicas and update order that this write gave it."""
-    (_, stored), spec = result.cluster.store_recorder.written_specs[write], version.services[write.service]
-    task = replace(spec.task, container=stored.task.container)
-    spec = replace(spec, task=task, mode=stored.mode, update=stored.update, rollback=stored.rollback)
-    if spec != version.services[spec.name]:
-        # The roles are cached for each stack, and further replicas can form a cluster.
-        version = version.copy_with(stack=copy(version.stack), services={**version.services, spec.name: spec})
-    return ServiceFacts(version, spec.name)
+                harm = Harm(HarmKind.SPLIT_DATA, facts.name, f"{places} have separate copies of {risk.place}", apart.at)
+                harm = harm._replace(causes=causes, rests_on_nodes=True, other=writer.name, evidence=risk)
+                harm = harm._replace(advice=_pin_together((facts.name, writer.name)))
+                is_accepted = stored.accepts(writer.name, apart.at, causes)
+                yield harm._replace(is_harmless=not risk.is_certain, remark=risk.doubt, is_accepted=is_accepted)

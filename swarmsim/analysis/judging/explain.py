@@ -14,6 +14,7 @@ from ..checks.convergence import slots
 from ..checks.convergence.limits import MAX_COMPONENT_WAIT
 from ..checks.expectations.evaluation import EXPECTATION
 from ..checks.outcome import EXPECTED, Finding, Judgement, Outcome
+from ..checks.verdict import HARM
 from ..checks.violation import Violation
 from ..history.endings import exits_as_meant
 from ..invariants.end_conditions import NODE_DOWN
@@ -25,6 +26,7 @@ from ..invariants.snapshot import RECOVERY_TIME, TRANSITION_TIME, RunSnapshot
 from ..invariants.time_limits import OLD_TASK_TIMEOUT, TIME_MARGIN
 from ..invariants.unsatisfiable import DECLARED, REASONS, free_nodes, has_attempts_left, scheduled_delay
 from .collect import STOPPED_EARLY, Candidate, NotJudged, collect_violations, convergence_verdict
+from .harm import as_violation, find_harm
 
 
 def explain_each(result: FinishedRun) -> list[Finding]:
@@ -83,6 +85,10 @@ def explain(result: FinishedRun) -> Judgement:
         from .crash_point import explain_differences
 
         findings = explain_differences(findings, result)
+    if not (result.why_skipped or HARM in result.excused):
+        # The other findings explain outages, but not what has happened to data.
+        harms = [harm for harm in find_harm(result) if not harm.doubt and (harm.kind.is_about_data or not findings)]
+        findings += [Finding.violation(as_violation(harm)) for harm in harms]
     disabled = Scope.of(result.scenario).disabled if result.scenario.by_invariants else ()
     judgement = Judgement.of(findings, disabled)
     return Judgement.of(_with_excuses(judgement.findings, result), disabled) if result.excused else judgement

@@ -1,29 +1,46 @@
-"""The check *harm*: nothing lasting went wrong that the file does not accept (docs/checks.md#harm).
+"""Decides lasting harm for every command, and words the verdict of the check *harm* (docs/checks.md#harm).
 
-`lasting_outages` and `data_harm` find the harm. This module leaves out what the file accepts and what another verdict
-reports, and words the verdict.
+`RULES` find the harm. `run` leaves out what the file accepts and what another verdict reports. `plan` and `survive`
+read `Result.harms` of the runs that they simulate.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
 
 from ..checks import FAIL, PASS, UNKNOWN, ScenarioBinding, Verdict
 from ..checks.consent import accepts_harm
 from ..checks.convergence.slots import NO_LEADER
 from ..checks.harms import Harm, HarmKind
 from ..checks.verdict import HARM, Explanation
-from ..checks.violation import violation
+from ..checks.violation import Violation, violation
 from ..invariants.result import FinishedRun
-from .data_harm import data_harms, is_accepted_in_stack
-from .lasting_outages import lasting_outages
+from . import data_harm, lasting_outages
 
+#: The worst first. Each finds `Harm` of the kinds in `checks/harms.py`.
+RULES: tuple[Callable[[FinishedRun], Iterable[Harm]], ...] = (
+    data_harm.refused_starts,
+    data_harm.unusable_data,
+    data_harm.writers_of_one_service,
+    data_harm.writers_of_two_services,
+    data_harm.separate_databases,
+    data_harm.separate_volumes,
+    data_harm.starts_without_data,
+    lasting_outages.services_that_stay_down,
+    lasting_outages.skipped_by_proxy,
+    lasting_outages.stalled_leader,
+)
 _MADE_UP = "but only on the made-up nodes; give yours with --managers and --workers"
+
+
+def apply_rules(result: FinishedRun) -> list[Harm]:
+    """Return the answers of all rules, including what is harmless or accepted."""
+    accepts = result.stored_specs.accepts
+    harms = (harm for rule in RULES for harm in rule(result))
+    return [h._replace(is_accepted=h.is_accepted or accepts(h.service, h.at, h.causes)) for h in harms]
 
 
 def harm_verdicts(result: FinishedRun, others: Sequence[Verdict]) -> list[Verdict]:
     """Return the check's verdict, or nothing if it passes."""
     harms = [harm for harm in find_harm(result) if not _is_reported(harm, result, others)]
-    if len(result.scenario.assumed_roles) == 2:
-        harms = [harm._replace(doubt=harm.doubt or _MADE_UP) if harm.rests_on_nodes else harm for harm in harms]
     certain = [harm for harm in harms if not harm.doubt]
     if not certain and not (harms and all(verdict.passed for verdict in others)):
         return []
@@ -32,13 +49,17 @@ def harm_verdicts(result: FinishedRun, others: Sequence[Verdict]) -> list[Verdic
     harms.sort(key=lambda harm: bool(harm.doubt))
     facts = tuple(f"{harm.text}." for harm in harms[1:])
     worst, advice = harms[0], [f"{harms[0].advice}."] if harms[0].advice else []
-    remarks = (*advice, *_how_to_accept(harms, result))
+    guesses = dict.fromkeys(harm.remark for harm in harms if harm.remark)
+    remarks = (*advice, *guesses, *_how_to_accept(harms, result))
     explanation = Explanation(worst.headline, facts, remarks=remarks, brief=worst._replace(reason="").headline)
-    violations = tuple(
-        violation(harm.kind.value, "{text}", text=harm.text, service=harm.service, at=harm.at) for harm in certain
-    )
-    state, at = FAIL if certain else UNKNOWN, result.ended_at
-    return [Verdict(HARM, state, first, details=tuple(more), at=at, violations=violations, explanation=explanation)]
+    state, violations = FAIL if certain else UNKNOWN, tuple(map(as_violation, certain))
+    return [
+        Verdict(HARM, state, first, details=tuple(more), at=worst.at, violations=violations, explanation=explanation)
+    ]
+
+
+def as_violation(harm: Harm) -> Violation:
+    return violation(harm.kind.value, "{text}", text=harm.text, fact=harm.fact, service=harm.service, at=harm.at)
 
 
 def find_harm(result: FinishedRun) -> list[Harm]:
@@ -46,13 +67,15 @@ def find_harm(result: FinishedRun) -> list[Harm]:
     scenario, history = result.scenario, result.history
     if result.early_violations or (scenario.by_invariants and not scenario.keeps_standard_checks):
         return []
-    harms = [*data_harms(result), *lasting_outages(result)]
+    harms = [harm for harm in result.harms if harm.counts]
+    if len(scenario.assumed_roles) == 2:
+        harms = [harm._replace(doubt=harm.doubt or _MADE_UP) if harm.rests_on_nodes else harm for harm in harms]
     expectations = ScenarioBinding(scenario, history).expectations() if harms else []
-    first: dict[tuple[HarmKind, str], Harm] = {}
-    for harm in harms:
-        if not (is_accepted_in_stack(harm, scenario) or accepts_harm(expectations, harm, history)):
-            first.setdefault((harm.kind, harm.service), harm)
-    return list(first.values())
+    worst: dict[tuple[HarmKind, str], Harm] = {}
+    for harm in (harm for harm in harms if not accepts_harm(expectations, harm, history)):
+        if worst.setdefault((harm.kind, harm.service), harm).doubt and not harm.doubt:
+            worst[harm.kind, harm.service] = harm
+    return list(worst.values())
 
 
 def _is_reported(harm: Harm, result: FinishedRun, others: Sequence[Verdict]) -> bool:
@@ -83,6 +106,8 @@ def _lasts_to_the_end(verdict: Verdict, harm: Harm, result: FinishedRun) -> bool
 def _how_to_accept(harms: Sequence[Harm], result: FinishedRun) -> tuple[str, ...]:
     scenario, expectations = result.scenario, []
     causes: dict[str, list[str]] = {}  # by service
+    stacks = (*scenario.deploys.values(), scenario.stack)
+    in_files = {spec.name: stack.short_name(spec.name) for stack in stacks for spec in stack.services}
     for harm in harms:
         name = scenario.stack.short_name(harm.service)
         if not harm.service:
@@ -90,9 +115,12 @@ def _how_to_accept(harms: Sequence[Harm], result: FinishedRun) -> tuple[str, ...
         elif harm.condition and not scenario.is_stack_file:
             expectations.append(f"- {{service: {name}, {harm.condition}}}")
         else:
-            causes.setdefault(name, []).append(harm.causes[0])
+            causes.setdefault(harm.service, []).append(harm.causes[0])
     lines = ["To accept that, add to `expect`:", *expectations] if expectations else []
-    for name, own in causes.items():
-        value = own[0] if len(own) == 1 else f"[{', '.join(own)}]"
-        lines += [f"To accept that, add to the service {name}:", f"x-sim: {{accept: {value}}}"]
+    for service, own in causes.items():
+        name, value = in_files.get(service, service), own[0] if len(own) == 1 else f"[{', '.join(own)}]"
+        if service in in_files:
+            lines += [f"To accept that, add to the service {name}:", f"x-sim: {{accept: {value}}}"]
+        else:  # Docker's client drops `x-sim`
+            lines += [f"To accept that, give the service {name} this label:", f"x-sim.accept={value}"]
     return tuple(lines)

@@ -2,9 +2,9 @@
 
 from collections.abc import Iterable, Iterator
 
+from swarmsim.api.findings import Cause
 from swarmsim.api.values import format_duration
-from swarmsim.scenario.compose.findings import Cause
-from swarmsim.text import capitalize_first, count_of, format_seconds
+from swarmsim.text import count_of, format_seconds
 from swarmsim.trace.events import ContainerExited, FaultStarted, OutOfMemory
 from swarmsim.trace.routes import MAX_WAIT, Obstacle
 from ..checks import UNKNOWN
@@ -12,7 +12,7 @@ from ..checks.expectations.cause_texts import describe_stalled_leader, shorten_e
 from ..checks.harms import Harm, HarmKind
 from ..history import History, View
 from ..history.crash_loops import MAX_LOOP_GAP
-from ..history.endings import work_at_end
+from ..history.endings import exits_as_meant, work_at_end
 from ..history.leaderless import faults_behind
 from ..history.missing import describe_missing, shortfall
 from ..history.reasons import ON_A_LOST_NODE, UNDER_WAY, Reason
@@ -20,11 +20,12 @@ from ..history.settings import restart_limit
 from ..history.step_function import FOREVER, Period
 from ..invariants.result import FinishedRun
 from .collect import convergence_verdict
+from .data_harm import from_flaw
 
 _CUT_OFF = "but the run ends before"
 
 
-def lasting_outages(result: FinishedRun) -> Iterator[Harm]:
+def services_that_stay_down(result: FinishedRun) -> Iterator[Harm]:
     history = result.history
     for name, service in history.services.by_name.items():
         if service.event is None or service.removed:
@@ -38,14 +39,17 @@ def lasting_outages(result: FinishedRun) -> Iterator[Harm]:
             harm = harm or _awaited_crash(history, name)
         if harm is not None:
             yield harm
-    yield from _skipped_by_proxy(result)
-    if convergence_verdict(result).passed and history.entries.actions:
-        last_instant = Period(history.end, history.end + 1)
-        if stalled := describe_stalled_leader(history, last_instant):
-            faults = (fault.seq for fault in faults_behind(history, [last_instant]))
-            doubt = _doubt_from_faults(history, faults)
-            if not (doubt and result.scenario.has_rates):
-                yield Harm(HarmKind.NO_COMMIT, "", stalled, history.end, doubt=doubt)
+
+
+def stalled_leader(result: FinishedRun) -> Iterator[Harm]:
+    history = result.history
+    last_instant = Period(history.end, history.end + 1)
+    stalled = history.entries.actions and describe_stalled_leader(history, last_instant)
+    if stalled and convergence_verdict(result).passed:
+        doubt = _doubt_from_faults(history, (fault.seq for fault in faults_behind(history, [last_instant])))
+        if not (doubt and result.scenario.has_rates):
+            since = history.without_leader[-1].since if history.without_leader else history.end
+            yield Harm(HarmKind.NO_COMMIT, "", stalled, since, doubt=doubt)
 
 
 def _doubt_from_faults(history: History, seqs: Iterable[int]) -> str:
@@ -86,10 +90,12 @@ def _missing_replicas(result: FinishedRun, name: str) -> Harm | None:
     if not work_at_end(result.history, name).is_short:
         return None
     history = result.history.as_desired
-    under_way = UNDER_WAY + ON_A_LOST_NODE if convergence_verdict(result).state is UNKNOWN else UNDER_WAY
     work, missing = work_at_end(history, name), shortfall(history, name, history.end)
     statuses = [group.status for group in missing.groups] if missing else []
-    if not work.is_short or (statuses and all(status.reason in under_way for status in statuses)):
+    waits = {status.reason for status in statuses}.difference(UNDER_WAY)
+    if not work.is_short or (statuses and not waits):
+        return None
+    if statuses and waits <= {*ON_A_LOST_NODE} and convergence_verdict(result).state is UNKNOWN:
         return None
     fact, causes = f"{name} ends with {work.done} of {count_of(work.needed, 'replica')}", [Cause.RESTART_POLICY]
     if not statuses:
@@ -106,7 +112,7 @@ def _missing_replicas(result: FinishedRun, name: str) -> Harm | None:
 
 
 def _crash_loop(history: History, name: str) -> Harm | None:
-    """Report a loop that lasts to the end, if the deployed version has exited with an error or run out of memory."""
+    """Report a loop that lasts to the end, if the deployed version has exited or run out of memory."""
     loops, spec = history.crash_loops.of(name), history.services.by_name[name].event
     if spec is None or not loops or loops[-1].until != FOREVER:
         return None
@@ -114,7 +120,8 @@ def _crash_loop(history: History, name: str) -> Harm | None:
         ended = task.latest.get(ContainerExited)
         if ended is None or ended.at < loops[-1].since or task.stored is None or task.stored.template != spec.template:
             continue
-        if ended.event.code and (ended.event.why == "exited" or OutOfMemory in task.latest):
+        has_crashed = ended.event.why == "exited" or (ended.event.code and OutOfMemory in task.latest)
+        if has_crashed and (ended.event.code or not exits_as_meant(history, name)):
             fact = f"{name} ends in a crash loop: its containers keep exiting with code {ended.event.code}"
             return Harm(HarmKind.CRASH_LOOP, name, fact, loops[-1].since, (Cause.CRASH_LOOP,), "running: 0..")
     return None
@@ -151,12 +158,14 @@ def _unreachable(result: FinishedRun, name: str) -> Harm | None:
     return Harm(HarmKind.UNREACHABLE, name, fact, since, (Cause.NO_ROUTE,), "serving: 0..", doubt=doubt)
 
 
-def _skipped_by_proxy(result: FinishedRun) -> Iterator[Harm]:
-    """Report the services whose final labels ask Traefik for a route, and certainly get none."""
+def skipped_by_proxy(result: FinishedRun) -> Iterator[Harm]:
+    """Report the services whose final labels ask Traefik for a route, and get none."""
     specs = [service.spec for service in result.cluster.store().services.values()]
+    specs = list(map(result.stored_specs.with_real_tag, specs)) if any(spec.labels for spec in specs) else []
     for spec in (spec for spec in specs if spec.labels):
         from swarmsim.scenario.workload.unrouted import missing_route
 
-        if (flaw := missing_route(spec, specs)) and not flaw.doubt:
-            harm = Harm(HarmKind.UNREACHABLE, spec.name, f"{spec.name} {flaw.effect}", result.history.end)
-            yield harm._replace(causes=(Cause.NO_ROUTE,), reason=flaw.reason, advice=capitalize_first(flaw.advice))
+        if flaw := missing_route(spec, specs):
+            writes = result.stored_specs.writes.get(spec.name, ())
+            since = next((write.at for write, written in writes if written.labels == spec.labels), 0)
+            yield from_flaw(HarmKind.UNREACHABLE, Cause.NO_ROUTE, spec.name, since, flaw)

@@ -1,15 +1,18 @@
 """Finds the expectations that a run did not test, and says what to write instead. `untested` makes them UNKNOWN.
 
-An expectation is in doubt if its condition was never disturbed, or if an entry went wrong in one of these ways:
+If the file has entries that can disturb something, an expectation on a service needs one that *affected* the service:
+it changed its spec or one of its tasks, hit a node that has a task or had one when it was drained, or the service had
+an outage before the next fault or command. A change of its spec by a component or a controller counts too.
 
-- A fault *misses*: it touches no service that an expectation names or needs, no manager, no node that an expectation
-  names, and no node to which requests are sent.
-- An entry *begins too early*: its `when` is true before any container runs, or it comes before the `steady` from which
-  the expectation counts. One at 0s is taken to describe the conditions of the whole run.
+- An expectation of a recovery or an update needs that for its own service. With `after`, only that entry counts, and
+  an update must be under way then or later.
+- Any other one says that the service stays well. It is also tested by an entry that affected a service that it needs,
+  another expected service, or a manager.
 
-It has been tested all the same if another entry hit its subject, or took away the leader. A fault *touches* a service
-if it hits one of its tasks or a node that has one, or had one when it was drained, or if the service has an outage
-while the fault is active, before the next fault or command.
+An entry on a node that the expectation names, or to which its requests go, tests both kinds.
+
+An entry that *begins too early* does not count: its `when` is true before any container runs, or it comes before the
+`steady` from which the expectation counts. One at 0s is taken to describe the conditions of the whole run.
 
 An expectation is also untested if its period ends at a named moment that came before the first fault or command. So is
 a `running` or `serving` with `from` if neither `until` nor `duration` is set, and the run ends before a container has
@@ -17,16 +20,17 @@ reached the end of its `run` time.
 """
 
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
 from typing import TYPE_CHECKING
 
 from swarmsim.api.behaviour import all_dependencies
-from swarmsim.api.states import TaskState
+from swarmsim.api.states import UPDATE_IN_PROGRESS, TaskState
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.language.time_refs import STEADY
 from swarmsim.scenario.moment import Moment
 from swarmsim.text import format_seconds, join_and
 from swarmsim.trace.disturbs import Disturbs
-from swarmsim.trace.events import ClientStarted, FaultStarted, StepSent
+from swarmsim.trace.events import ClientStarted, FaultStarted, StepSent, TaskChanged
 from ..checks import BoundExpectation, ScenarioBinding, Verdict, related
 from ..checks.expectations.counters import why_requests_prove_nothing
 from ..checks.expectations.recoveries import REACHABLE_WITHIN
@@ -35,6 +39,7 @@ from ..history import History
 from ..history.entries import TimelineAction
 from ..history.step_function import FOREVER, Period
 from ..history.traffic import service_of
+from ..invariants.result import FinishedRun
 
 if TYPE_CHECKING:
     from swarmsim.scenario.language.resolved import Expectation
@@ -46,43 +51,52 @@ _IF_INTENDED = "if you expect no change, add nothing_happens: true"
 _OTHER_OUTAGES = "all outages are due to earlier or later entries; to judge them, remove `after`"
 
 
-def find_missed(
-    scenario: Scenario, history: History, verdicts: Sequence[Verdict], early: Sequence[Unused]
-) -> Iterator[Unused]:
+def find_missed(result: FinishedRun, verdicts: Sequence[Verdict], early: Sequence[Unused]) -> Iterator[Unused]:
     """Yield the reasons why expectations that passed were not tested. `early` has each `when` that came too early."""
-    passed = {(verdict.name, verdict.line): verdict for verdict in verdicts if verdict.passed}
-    if not any((e.text, e.line) in passed for e in scenario.expect):
+    scenario, history = result.scenario, result.history
+    passed = {(verdict.name, verdict.line): verdict for verdict in verdicts if verdict.passed and verdict.expectation}
+    if not passed:
         return
     bound = ScenarioBinding(scenario, history).expectations()
     yield from _ended_at_early_moment(scenario, history, bound)
     too_early = {item.subject for item in early}
     entries = [action for action in history.entries.actions if not action.error and action.label not in too_early]
-    missed = next(_missed_faults(scenario, history, bound), None)
     for source, e in zip(scenario.expect, bound, strict=True):
         verdict = passed.get((e.text, e.line))
         if verdict is None or e.subject in ("convergence", "violates") or e.expected == _ANY_COUNT:
             continue
-        if reason := _before_steady(source, history):
-            is_tested = _is_tested(e, _in_period(e, entries), scenario, history)
+        if e.property == "update" and e.entry and not _is_updated_since(e, history):
+            reason, is_tested = f"no update was under way at or after `{e.entry}`; {_IF_INTENDED}", False
+        elif reason := _before_steady(source, history):
+            is_tested = _is_tested(e, _in_period(e, entries), result)
         elif verdict.undisturbed:
-            reason = _why_untested(e, scenario, history)
+            reason = _why_untested(e, result)
             needs_more = e.subject == "event" or e.property in ("lost", "uptime")  # than an entry in its period
-            is_tested = not needs_more and _is_tested(e, _in_period(e, entries), scenario, history)
-        elif early or (missed and e.subject == "service"):
+            is_tested = not needs_more and _is_tested(e, _in_period(e, entries), result)
+        elif early or (e.subject == "service" and not scenario.has_rates and any(map(_can_disturb, entries))):
+            downtimes = history.unreachable if e.property == REACHABLE_WITHIN else history.downtime
+            is_tested = any(downtimes[name].outages for name in e.names or downtimes if name in downtimes)
+            is_tested = is_tested or _is_tested(e, entries, result)
             if early:
                 reason = f"`{early[0].subject}` began too early: {early[0].reason}"
-            elif missed:
-                label, fault, names = missed
-                own = [name for name in names if name in e.names] or names
-                reason = f"`{label}` {_describe_miss(fault, own, scenario, history)}; {_IF_INTENDED}"
-            downtimes = history.unreachable if e.property == REACHABLE_WITHIN else history.downtime
-            had_outage = any(downtimes[name].outages for name in e.names if name in downtimes)
-            is_tested = had_outage or _is_tested(e, entries, scenario, history)
+            elif not is_tested:
+                reason = _describe_miss(next(filter(_can_disturb, entries)), _subjects(e, history), result)
         else:
             is_tested = True
         if not is_tested:
             yield Unused(EXPECTATION, e.text, reason, e.line)
     yield from _ended_before_exit(scenario, history)
+
+
+def _can_disturb(entry: TimelineAction) -> bool:
+    return related.Disturbance(entry.at, entry).disturbs is not Disturbs.NOTHING
+
+
+def _is_updated_since(e: BoundExpectation, history: History) -> bool:
+    since, service = history.entries.disturbed_since(e.entry) or 0, history.services.by_name.get(e.names[0])
+    if service is None or not any(service.update.values):  # the expectation is that there is none
+        return True
+    return service.update.at(since) in UPDATE_IN_PROGRESS or service.update.times[-1] >= since
 
 
 def _in_period(e: BoundExpectation, entries: Sequence[TimelineAction]) -> list[TimelineAction]:
@@ -100,31 +114,76 @@ def _in_period(e: BoundExpectation, entries: Sequence[TimelineAction]) -> list[T
     ]
 
 
-def _is_tested(e: BoundExpectation, entries: Sequence[TimelineAction], scenario: Scenario, history: History) -> bool:
-    """Return whether one of the entries hit the expectation's subject, or took away the leader."""
+def _is_tested(e: BoundExpectation, entries: Sequence[TimelineAction], result: FinishedRun) -> bool:
+    history = result.history
     entries = [entry for entry in entries if entry.label or not isinstance(entry.event, StepSent)]  # skip the set-up
+    if e.subject == "service":
+        return _tests_service(e, list(filter(_can_disturb, entries)), result)
     losses = [since for since, _ in history.without_leader]
-    managers = _managers(history)
-    on_managers = [entry for entry in entries if _hits_host(entry, managers)]
+    on_managers = [entry for entry in entries if _hits_host(entry, _managers(entry, history))]
     if any(entry.at <= at <= (entry.ended_at or FOREVER) for entry in on_managers for at in losses):
         return True
-    if e.subject == "service":
-        names = _tested_services(scenario, history, [e])
-        return not names or any(_hits_service(entry, names, history) for entry in entries)
     if e.restored_within:  # only a lost leader tests how soon it is replaced; `0s` says that it is never lost
         return False
-    nodes = {name for part in e.parts() for name in part.names} if e.subject == "node" else managers
-    hit = (entry.event.hit_nodes if isinstance(entry.event, FaultStarted) else entry.nodes for entry in entries)
-    return any(e.subject == "event" or not nodes.isdisjoint(names) for names in hit)
+    named = {name for part in e.parts() for name in part.names}
+    for entry in entries:
+        hit = entry.event.hit_nodes if isinstance(entry.event, FaultStarted) else entry.nodes
+        if e.subject == "event" or not (named if e.subject == "node" else _managers(entry, history)).isdisjoint(hit):
+            return True
+    return False
 
 
-def _hits_service(entry: TimelineAction, names: Sequence[str], history: History) -> bool:
+def _tests_service(e: BoundExpectation, entries: Sequence[TimelineAction], result: FinishedRun) -> bool:
+    history = result.history
+    nodes = set(history.nodes.by_name if e.per else e.nodes or ())
+    if e.property in (REACHABLE_WITHIN, "lost", "serving"):
+        nodes.update(name for client in history.trace.of(ClientStarted) for name in client.event.nodes)
+    expected = [verdict.expectation for verdict in result.standard_verdicts if verdict.expectation]
+    if e.property == "update" or e.restored_within or (e.within is not None and not e.is_moment):
+        names = _subjects(e, history)
+    elif any(_hits_host(entry, _managers(entry, history)) for entry in entries):
+        return True
+    elif any(other.events and other.events.is_about_tasks for other in expected):
+        names = list(history.services.by_name)
+    else:
+        names = _with_needed([other for other in expected if other.subject == "service"], result)
+    if not names or any(_hits_host(entry, nodes) or _affects(entry, names, result) for entry in entries):
+        return True
+    return any(_is_changed_by_logic(name, entries, result) for name in names)
+
+
+def _affects(entry: TimelineAction, names: Sequence[str], result: FinishedRun) -> bool:
+    history = result.history
     if isinstance(entry.event, FaultStarted):
-        return entry.event.disturbs is not Disturbs.NOTHING and _touches(entry, names, history)
+        return _touches(entry, names, history)
+    changes = [changed for name in names for changed in _changes(entry, name, result)]
+    if changes or entry.verb in related.SERVICE_UPDATES:
+        return any(changes)
     command, until = related.Disturbance(entry.at, entry), entry.ended_at or history.end
-    if command.disturbs is Disturbs.NOTHING or not related.had_effect(history, command):
-        return False
-    return any(related.to_service(name, history, command, until) for name in names)
+    if related.had_effect(history, command) and any(related.to_service(n, history, command, until) for n in names):
+        return True
+    writes = (write for write in history.trace.of(TaskChanged) if write.event.service in names and write.at >= entry.at)
+    return any(
+        history.roots[write.seq] == entry.seq or (write.event.action == "CREATE" and write.event.node in entry.nodes)
+        for write in writes
+    )
+
+
+def _is_changed_by_logic(name: str, entries: Sequence[TimelineAction], result: FinishedRun) -> bool:
+    """Return whether a component or a controller changed the service's spec after one of the entries."""
+    history, writes = result.history, result.stored_specs.writes.get(name, ())
+    changes = (write for (_, old), (write, new) in pairwise(writes) if new != old)
+    times = (write.at for write in changes if history.roots[write.seq] not in history.entries.by_seq)
+    return any(entry.at <= at for at in times for entry in entries)
+
+
+def _changes(entry: TimelineAction, name: str, result: FinishedRun) -> Iterator[bool]:
+    """Yield for each write of the service that the entry caused whether it changed anything."""
+    before = None
+    for write, spec in result.stored_specs.writes.get(name, ()):
+        if result.history.roots[write.seq] == entry.seq:
+            yield spec != before or write.event.action != "UPDATE"
+        before = spec
 
 
 def _ended_at_early_moment(scenario: Scenario, history: History, bound: Sequence[BoundExpectation]) -> Iterator[Unused]:
@@ -174,7 +233,8 @@ def has_removed_a_route(label: str, history: History) -> bool:
     return any(status.obstacle and getattr(status.event.event, "entry", "") == label for status in statuses)
 
 
-def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> str:
+def _why_untested(e: BoundExpectation, result: FinishedRun) -> str:
+    scenario, history = result.scenario, result.history
     if e.property == "lost":
         reason = why_requests_prove_nothing(e.names[0], history)
         return f"{reason}; send requests throughout the disturbance; {_IF_INTENDED}"
@@ -192,8 +252,8 @@ def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> 
     if e.subject == "leader":
         return f"there was always a leader; to test it, write crash: leader; {_IF_INTENDED}"
     names = [name for name in e.names or history.services.by_name if name in history.services.by_name]
-    faults = _faults(history)
-    missed = [fault for fault in faults if not _touches(fault, names, history)]
+    entries = (entry for entry in history.entries.actions if not entry.error and _can_disturb(entry))
+    missed = [entry for entry in entries if not _affects(entry, names, result)]
     lost_only_routes = any(history.unreachable[n].outages and not history.downtime[n].outages for n in names)
     if e.property != REACHABLE_WITHIN and lost_only_routes:
         return f"the desired replicas kept running; to test whether clients get an answer, use `{REACHABLE_WITHIN}`"
@@ -201,58 +261,34 @@ def _why_untested(e: BoundExpectation, scenario: Scenario, history: History) -> 
     if e.after is not None and was_disturbed:
         return _OTHER_OUTAGES
     if missed and names:
-        return f"`{_event(missed[0]).entry}` {_describe_miss(missed[0], names, scenario, history)}; {_IF_INTENDED}"
+        return _describe_miss(missed[0], names, result)
     return f"no replica was lost in its period; add a fault such as kill: one of SERVICE; {_IF_INTENDED}"
 
 
-def _missed_faults(
-    scenario: Scenario, history: History, expectations: Sequence[BoundExpectation]
-) -> Iterator[tuple[str, TimelineAction, list[str]]]:
-    """Yield each fault that hit no watched node and touched no tested service, with its label and those services."""
-    of_services = [e for e in expectations if e.subject == "service"]
-    if all(e.nothing_happens for e in of_services):
-        return
-    names = _tested_services(scenario, history, of_services)
-    if not names:
-        return
-    watched = _watched_nodes(history, expectations)
-    counts_tasks = any(e.events and e.events.is_about_tasks for e in expectations)
-    counted = list(history.services.by_name) if counts_tasks else []
-    entries = {entry.label: entry for entry in scenario.timeline}
-    by_first_label: dict[str, list[TimelineAction]] = {}  # a repeated entry misses only if all its repetitions do
-    for fault in _faults(history):
-        label = _event(fault).entry
-        if label in entries and entries[label].rate is None:
-            by_first_label.setdefault(entries[label].repeats or label, []).append(fault)
-    for label, faults in by_first_label.items():
-        if any(_hits_host(fault, watched) for fault in faults):
-            continue
-        if any(_touches(fault, [*names, *counted], history) for fault in faults):
-            continue
-        yield label, faults[0], names
+def _subjects(e: BoundExpectation, history: History) -> list[str]:
+    """Return the services of an expectation. Leave out any that never had a task."""
+    services = history.services.by_name
+    names = (name for name in e.names or services if name in services)
+    return [name for name in names if services[name].tasks or services[name].former_tasks]
 
 
-def _tested_services(scenario: Scenario, history: History, of_services: Sequence[BoundExpectation]) -> list[str]:
-    """Return the services that have an expectation, and those that they need. Leave out any that never had a task."""
-    tested = list(dict.fromkeys(name for e in of_services for name in e.names or history.services.by_name))
-    needs = {name: dict(spec.task.container.behaviour.needs) for name, spec in scenario.services.items()}
+def _with_needed(of_services: Sequence[BoundExpectation], result: FinishedRun) -> list[str]:
+    """Return the services that have these expectations, and those that they need."""
+    history, writes = result.history, result.stored_specs.writes
+    tested = [name for e in of_services for name in _subjects(e, history)]
+    needs = {
+        name: [n for _, spec in own for n, _ in spec.task.container.behaviour.needs] for name, own in writes.items()
+    }
     needed = [other for name in tested for other in all_dependencies(needs, name)]
     for name in (name for e in of_services if e.property == "uptime" for name in e.names if name in history.downtime):
         needed += history.application.paths[name].services
-    had_tasks = {name for name, service in history.services.by_name.items() if service.tasks or service.former_tasks}
-    return [name for name in dict.fromkeys([*tested, *needed]) if name in had_tasks]
+    return [name for name in dict.fromkeys([*tested, *needed]) if name in history.services.by_name]
 
 
-def _watched_nodes(history: History, expectations: Sequence[BoundExpectation]) -> set[str]:
-    """Return the nodes that an expectation names, the managers, and the nodes to which requests are sent."""
-    watched = {name for e in expectations if e.subject == "node" for name in e.names}
-    watched |= _managers(history)
-    watched.update(name for client in history.trace.of(ClientStarted) for name in client.event.nodes)
-    return watched
-
-
-def _managers(history: History) -> set[str]:
-    return {name for name, node in history.nodes.by_name.items() if any(node.member.values)}
+def _managers(entry: TimelineAction, history: History) -> set[str]:
+    """Return the managers when a fault began. A command may itself make a node one."""
+    nodes, is_fault = history.nodes.by_name.items(), isinstance(entry.event, FaultStarted)
+    return {name for name, node in nodes if (node.member.at(entry.at) if is_fault else any(node.member.values))}
 
 
 def _hits_host(entry: TimelineAction, nodes: set[str]) -> bool:
@@ -304,19 +340,32 @@ def _drained_before(fault: TimelineAction, history: History) -> dict[str, Micros
     return drained_at
 
 
-def _describe_miss(fault: TimelineAction, names: Sequence[str], scenario: Scenario, history: History) -> str:
-    """Say what the fault hit and where the first of the services ran, and suggest a selector that follows it."""
-    e, short_name = _event(fault), scenario.stack.short_name
-    tasks = [task for task in history.tasks.by_id.values() if task.last.service == names[0]]
-    running = {task.last.name: node for task in tasks if (node := task.container.at(fault.at - 1))}
-    hit = f"hit only {join_and(e.tasks or e.hit_nodes, MAX_NAMES)}"
-    if set(e.hit_nodes).isdisjoint(e.nodes):
+def _describe_miss(entry: TimelineAction, names: Sequence[str], result: FinishedRun) -> str:
+    if entry.verb in related.SERVICE_UPDATES:
+        own = entry.verb == "deploy" or any(True for name in names for _ in _changes(entry, name, result))
+        advice = "choose another number" if entry.verb == "scale" else "change the tag, or add force: true to an update"
+        text = f"changed nothing; {advice}" if own else "changed only another service"
+    else:
+        text = _describe_nodes(entry, names[0], result)
+    return f"`{entry.label or entry.verb}` {text}; {_IF_INTENDED}"
+
+
+def _describe_nodes(entry: TimelineAction, service: str, result: FinishedRun) -> str:
+    """Say what the entry hit and where the service ran, and suggest a selector that follows it."""
+    e, short_name = entry.event, result.scenario.stack.short_name
+    hit_tasks, hit_nodes = (e.tasks, e.hit_nodes) if isinstance(e, FaultStarted) else ((), entry.nodes)
+    if not (isinstance(e, FaultStarted) or entry.verb == "drain"):
+        return f"did not affect {short_name(service)}"
+    tasks = [task for task in result.history.tasks.by_id.values() if task.last.service == service]
+    running = {task.last.name: node for task in tasks if (node := task.container.at(entry.at - 1))}
+    hit = f"hit only {join_and(hit_tasks or hit_nodes, MAX_NAMES)}"
+    if set(hit_nodes).isdisjoint(entry.nodes):
         hit += ", the smaller side"
-    if not running and any(task.container.times[-1] and task.container.times[-1] < fault.at for task in tasks):
-        return f"{hit}, while {short_name(names[0])} had no container"
+    if not running and any(task.container.times[-1] and task.container.times[-1] < entry.at for task in tasks):
+        return f"{hit}, while {short_name(service)} had no container"
     if not running:
-        return f"{hit}, before {short_name(names[0])} ran; write at: steady + 5s"
+        return f"{hit}, before {short_name(service)} ran; write at: steady + 5s"
     replica = short_name(min(running))
-    target = replica if e.tasks else f"node running {replica}"
+    target = replica if hit_tasks else f"node running {replica}"
     nodes = join_and(sorted(set(running.values())), MAX_NAMES)
-    return f"{hit}, but {short_name(names[0])} ran on {nodes}; write {e.kind}: {target}"
+    return f"{hit}, but {short_name(service)} ran on {nodes}; write {entry.verb}: {target}"

@@ -1,8 +1,8 @@
 """Makes a PASS that proves nothing UNKNOWN (docs/checks.md#a-test-must-test-something).
 
-That is an expectation which `missed` finds untested, a timeline whose faults all hit nothing, a component that never
-acted, or a controller that never wrote. It is the last step of judging, so that commands with several runs can undo it
-for what another run has tested.
+That is an expectation which `missed` finds untested, a timeline whose faults all hit nothing or that leaves out
+repetitions, a component that never acted, or a controller that never wrote. It is the last step of judging, so that
+commands with several runs can undo it for what another run has tested.
 """
 
 from collections.abc import Iterator, Sequence
@@ -13,7 +13,7 @@ from swarmsim.scenario.faults.base import Fault
 from swarmsim.trace.disturbs import Disturbs
 from ..checks import UNKNOWN, TimelineCheck, Verdict
 from ..checks.verdict import Explanation
-from ..checks.warnings import COMPONENT, EXPECTATION, FAULT, Unused
+from ..checks.warnings import COMPONENT, EXPECTATION, FAULT, ONLY_FIRST, Unused
 
 if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
@@ -35,6 +35,10 @@ def untested_verdicts(
         advice = "change the fault, or add nothing_happens: true to an expectation"
         headline = f"nothing was tested, as `{missed[0].subject}` hit nothing"
         yield _unknown(TimelineCheck.name, headline, f"{missed[0].reason}; {advice}")
+    elif first := next((item for item in unused if item.kind == ONLY_FIRST), None):
+        if all(verdict.passed for verdict in verdicts if verdict.name == TimelineCheck.name):
+            headline = f"line {first.line}: `{first.subject}` means only the first repetition"
+            yield _unknown(TimelineCheck.name, headline, first.reason)
     if idle_controller is not None and idle_controller.passed and not any(accepts):
         reason = "it changed nothing; use a scenario in which it acts, or add nothing_happens: true to an expectation"
         verdict = _unknown(idle_controller.name, "the controller was not tested", reason)

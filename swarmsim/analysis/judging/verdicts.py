@@ -13,6 +13,7 @@ from swarmsim.scenario.run_spec import script_suffix
 from ..checks import FAIL, PASS, UNKNOWN, Convergence, TimelineCheck, Verdict, judge
 from ..checks.convergence.problems import first_reasons
 from ..checks.expectations.caveats import UNDECIDED, UNREACHABLE
+from ..checks.harms import HarmKind
 from ..checks.outcome import EXPECTED, Outcome
 from ..checks.verdict import COMMAND_VERDICT, INVARIANTS, PINS, STRICT, Broken
 from ..checks.violation import Violation, violation
@@ -176,6 +177,7 @@ def _invariants_verdict(result: FinishedRun, others: list[Verdict]) -> list[Verd
     findings = result.judgement.findings
     reported = {(problem.kind, problem.at) for verdict in others for problem in verdict.violations}
     violations = [f.problem for f in findings if f.outcome is Outcome.VIOLATION and f.name != EXPECTED]
+    violations = [problem for problem in violations if problem.kind not in HarmKind]  # those have their own verdict
     unreported = tuple(problem for problem in violations if (problem.kind, problem.at) not in reported)
     if unreported:
         first = unreported[0]

@@ -12,11 +12,11 @@ from swarmsim.text import capitalize_first
 from ..checks.explanations import explain_all
 from ..checks.result import RunResult
 from ..checks.verdict import Verdict
+from ..data.lost_data import find_missing_data
 from ..history import History
 from ..history.long_runs import is_long
 from .columns import unwrapped
 from .failures import Failure, failures_to_print
-from .lost_data import find_missing_data
 from .page import facts, footer_lines, harm_lines, header_lines
 
 

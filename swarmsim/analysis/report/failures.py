@@ -158,8 +158,8 @@ def _explains(finding: Finding, verdict: Verdict) -> bool:
     """
     problem = finding.problem
     services, nodes = ({getattr(own, key) for own in verdict.violations} - {""} for key in ("service", "node"))
-    if verdict.at is not None and not problem.responsible:
-        if problem.at > verdict.at:
+    if verdict.certain_at is not None and not problem.responsible:
+        if problem.at > verdict.certain_at:
             return False
         if not services and problem.service:  # the verdict is about a node or the leader
             return problem.node in nodes
@@ -192,7 +192,7 @@ def _advise_waiver(result: RunResult, verdict: Verdict) -> Iterator[str]:
         elif not result.history.nodes.leader.now and (
             result.history.is_raft_only or any(e.target == "none" for e in result.scenario.expect)
         ):
-            yield "If you expect the run to end without a leader, add `{convergence: waived}`."
+            yield "If you expect the run to end without a leader, add `{leader: none}`, without a time."
 
 
 def failure_lines(failures: Sequence[Failure], width: int = WIDTH) -> list[str]:

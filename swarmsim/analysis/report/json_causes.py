@@ -71,7 +71,7 @@ def causes_to_json(result: RunResult) -> Iterator[dict[str, Any]]:
         since, until = duplicate.period
         text, seconds = describe_duplicate(duplicate, history.end), (min(until, history.end) - since) / 1e6
         yield cause("replica-runs-twice", text, [duplicate.old_node], [duplicate.service], duration=seconds)
-    for overlap in two_writers(history, result.scenario.services):
+    for overlap in two_writers(history, result.container_specs):
         text, seconds = f"{TWO_WRITERS}: {describe_writers(overlap)}", overlap.length / 1e6
         yield cause("two-writers", text, overlap.nodes, [overlap.service], source=overlap.source, duration=seconds)
 

@@ -39,7 +39,7 @@ from .stopped_managers import describe_full_disk_risk, stopped_managers
 from .unreachable import describe_unreachable, unreachable_services
 
 if TYPE_CHECKING:
-    from .lost_data import MissingData
+    from ..data.lost_data import MissingData
 
 MAX_WARNINGS = 5
 MAX_LISTED_TIMES = 12
@@ -73,8 +73,8 @@ def report_lines(
     result: RunResult, figure: str | None = None, again: Sequence[str] | None = None, written: Sequence[str] = ()
 ) -> list[Line]:
     """Return the report without `--all`. `again` replaces the lines that say how to repeat the run."""
+    from ..data.lost_data import find_missing_data
     from .first_fault import offer_fault
-    from .lost_data import find_missing_data
 
     footer = footer_lines(result, figure, again, written)
     if is_long(result.history):
@@ -119,8 +119,8 @@ def _status_lines(result: RunResult, footer: list[Line]) -> list[Line]:
 
 def full_lines(result: RunResult, figure: str | None = None, written: Sequence[str] = ()) -> list[Line]:
     """Return the report with `--all`."""
+    from ..data.lost_data import find_missing_data
     from .failures import failure_lines, failures_to_print
-    from .lost_data import find_missing_data
     from .summary import docker_lines
     from .verdicts import verdict_lines
 
@@ -146,7 +146,7 @@ def quiet_lines(result: RunResult, figure: str | None = None, written: Sequence[
 
 def story(result: RunResult) -> str:
     """Return the header, the timeline and the warnings of a run, without verdicts and tables. Meant for notebooks."""
-    from .lost_data import find_missing_data
+    from ..data.lost_data import find_missing_data
 
     lines = [*header_lines(result), *_timeline(result, find_missing_data(result)), *_unused_warnings(result)]
     return "\n".join(line.text for line in lines)
@@ -168,7 +168,7 @@ def _timeline(result: RunResult, missing_data: Sequence[MissingData], room: int 
 
 
 def harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief: bool = False) -> list[Line]:
-    from .lost_data import data_outside_volumes
+    from ..data.lost_data import data_outside_volumes
     from .settings import settings_of_parts
     from .summary import service_lines
 
@@ -178,7 +178,7 @@ def harm_lines(result: RunResult, missing_data: Sequence[MissingData], is_brief:
     settings = partial(settings_of_parts, result)
     outside = data_outside_volumes(result)
     services = service_lines(
-        history, result.scenario.services, missing_data, is_brief, settings, stated if is_brief else (), outside
+        history, result.container_specs, missing_data, is_brief, settings, stated if is_brief else (), outside
     )
     if history.without_leader and not history.worst_outage and not (is_brief and "" in ends):
         total = sum(min(until, history.end) - since for since, until in history.without_leader)

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Container, Iterable, Mapping, Sequence
 
 from swarmsim.api.grouping import group_by
-from swarmsim.api.specs import ServiceSpec
+from swarmsim.api.specs import ContainerSpec
 from swarmsim.api.states import Availability, NodeState, TaskState
 from swarmsim.api.values import Micros
 from swarmsim.terminal import Line
@@ -15,6 +15,7 @@ from swarmsim.text import count_of, format_length, format_seconds, join_and, joi
 from swarmsim.trace.events import ContainerNotKilled, TaskChanged
 from ..checks.expectations.cause_texts import describe_duplicate
 from ..checks.harms import HarmKind
+from ..data.lost_data import MissingData
 from ..history import Downtime, History, View
 from ..history.downtime import MIN_UPTIME, time_at_lowest
 from ..history.endings import Ending, has_finished, work_at_end
@@ -31,7 +32,6 @@ from .end_states import end_states
 from .failing_nodes import affected_services, describe_failing_nodes
 from .hidden_outages import describe_hidden_outages
 from .images import describe_mixed_versions
-from .lost_data import MissingData
 from .old_addresses import explain_old_addresses
 from .partitions import describe_cut_off_leader
 from .time_spent import Settings, describe_parts, part_lines, slowest_growth, time_lines
@@ -54,7 +54,7 @@ TWO_WRITERS = "two writers on one volume"
 
 def service_lines(
     history: History,
-    specs: Mapping[str, ServiceSpec] | None = None,
+    containers: Mapping[str, ContainerSpec] | None = None,
     missing_data: Sequence[MissingData] = (),
     is_brief: bool = False,
     settings: Settings | None = None,
@@ -70,7 +70,7 @@ def service_lines(
     no_downtime = [s.name for s in history.services.by_name.values() if s.event is not None and s.name not in affected]
     at_end = end_states(history)
     losses = losses_by_service(history.clients)
-    overlaps = two_writers(history, specs or {})
+    overlaps = two_writers(history, containers or {})
     harmed_tasks = [data.name for data in missing_data] + [data.name for data in history.data.left_behind]
     harmed_tasks += [wait.name for wait in history.expired_waits]
     unreachable = describe_unreachable(history)

@@ -19,6 +19,7 @@ from swarmsim.trace import events as ev
 from swarmsim.trace.partitions import FaultyLinks
 from swarmsim.trace.recorder import Recorded, Trace
 from ..checks.verdict import Verdict
+from ..data.lost_data import MissingData
 from ..history import History, ServiceOutage, StepFunction
 from ..history.entries import TimelineAction, describe_command, format_step
 from ..history.long_runs import is_long
@@ -32,7 +33,6 @@ from ..history.tasks import TaskHistory
 from ..history.traffic import SERVED
 from ..report.chain import partition_effects, timeout_text
 from ..report.columns import nodes_by_relevance
-from ..report.lost_data import MissingData
 from ..report.partitions import explain_partitions
 from ..report.requests import describe_client
 from ..report.sentences import fields, predicate

@@ -26,11 +26,11 @@ from swarmsim.trace.recorder import Trace
 from swarmsim.world.cluster import ClusterDescription
 from ..checks.impact import describe_impact
 from ..checks.result import RunResult
+from ..data.lost_data import find_missing_data
 from ..history import History
 from ..history.long_runs import is_long
 from ..report.answer import answer_from_verdicts
 from ..report.columns import format_cell, short_names, unwrapped
-from ..report.lost_data import find_missing_data
 from ..report.requests import request_lines
 from ..report.saved import SavedResult, result_to_save, saved_application, saved_result
 from ..report.summary import service_lines

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from html import escape
 
 from swarmsim.text import strip_error, with_short_digests
+from ..checks.impact import began_to_last
 from ..checks.verdict import FAIL, Verdict
 from ..history import History
 from ..report.answer import Answer, Explained
@@ -21,7 +22,8 @@ def failure_link(verdict: Verdict, saved: SavedResult, history: History) -> str:
         return f"#e={verdict.broken[0].seq}"
     gaps = (gap for row in saved.rows if row.name == verdict.name for gap in row.gaps if gap.is_failure)
     periods = (gap.since for gap in gaps if gap.since < gap.until)  # the gaps of a count that is too low are its events
-    times = [verdict.certain_at, *periods, *(problem.at or None for problem in verdict.violations)]
+    began = began_to_last(history, (problem.service for problem in verdict.violations))
+    times = [verdict.certain_at, *periods, verdict.at, began, *(problem.at or None for problem in verdict.violations)]
     earlier = (at for at in times if at is not None and at < history.end)
     return f"#t={next(earlier, history.end) / 1e6:.6f}"
 

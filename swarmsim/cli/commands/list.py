@@ -86,7 +86,7 @@ def _commands(ctx: typer.Context) -> list[tuple[str, str]]:
 
 def _findings() -> list[tuple[str, str]]:
     from swarmsim.advice.findings.kinds import KINDS, OF_PLAN
-    from swarmsim.scenario.compose.findings import Cause
+    from swarmsim.api.findings import Cause
 
     of_plan = [(name, f"plan: {KINDS[name].title}") for name in OF_PLAN]
     return of_plan + [(str(cause), f"survive: {cause.summary}") for cause in Cause]

@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from swarmsim.advice.survive.baseline import Baseline
     from swarmsim.advice.survive.findings import Surveyor
     from swarmsim.advice.survive.report import Report
-    from swarmsim.scenario.compose.findings import Category
+    from swarmsim.api.findings import Category
     from swarmsim.scenario.loader import Scenario
     from swarmsim.scenario.run_spec import RunSpec
     from swarmsim.tools.sweep.ranking import Ranking
@@ -236,7 +236,7 @@ def _write_baseline(report: Report, surveyor: Surveyor, old: Baseline | None, pa
 
 def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:
     """Yield `--role` as `--set` values, so that the commands that repeat a run include the roles."""
-    from swarmsim.scenario.compose.findings import read_role
+    from swarmsim.api.findings import read_role
 
     stack = scenario.stack
     names = [stack.short_name(name) for name in scenario.services if stack.part_defining(name).name == stack.name]
@@ -255,7 +255,7 @@ def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:
 
 
 def _parse_categories(texts: list[str] | None) -> frozenset[Category] | None:
-    from swarmsim.scenario.compose.findings import Category
+    from swarmsim.api.findings import Category
 
     if not texts:
         return None

@@ -59,7 +59,6 @@ from swarmsim.scenario.catalogue import read_like
 from swarmsim.text import closest_match, without_secrets
 from . import env_file, units
 from .decode import Body, ComposeConfig
-from .findings import SURVIVE_KEY_PARSERS
 from .measured import MEASURED, measured_in_use
 from .reader import KeyPath, ProblemCallback
 
@@ -286,7 +285,7 @@ class _ServiceConverter:
     def x_sim(self) -> dict[str, Any]:
         """The service's `x-sim` settings. Settings given as labels take precedence."""
         labelled: dict[str, Any] = {}
-        readers = {"like": read_like, **SURVIVE_KEY_PARSERS, **SERVE_READERS}
+        readers = {"like": read_like, **SERVE_READERS}
         for path, owner in ((["deploy"], self.deploy), ([], self.keys)):  # the service's labels, then the container's
             try:
                 labelled |= settings_from_labels(owner.get("labels") or {}, **readers)
@@ -299,7 +298,7 @@ class _ServiceConverter:
 
     def behaviour(self) -> ContainerBehaviour:
         """Return the container's behaviour. A job in a stack file gets a default run time, as real files have none."""
-        settings = {key: value for key, value in self.x_sim.items() if key not in (*SURVIVE_KEY_PARSERS, MEASURED)}
+        settings = {key: value for key, value in self.x_sim.items() if key != MEASURED}
         if MEASURED in self.x_sim:
             settings |= measured_in_use(self.x_sim, health_check(ContainerSpec("", healthcheck=self.healthcheck())))
         if self.is_job_without_run_time and self.naming.stack:

@@ -18,7 +18,6 @@ from swarmsim.files import FileTooLarge
 from swarmsim.scenario.catalogue import read_like
 from . import env_file, short_forms, units
 from .candidates import Keyword, format_candidates, with_candidates, x_sim_keywords
-from .findings import SURVIVE_KEY_PARSERS
 from .measured import MEASURED, TIMES_SECTION, read_measured
 from .reader import KeyPath
 from .schema import service_places
@@ -101,7 +100,7 @@ class Decoder:
                 if decoded is not None:
                     body[key] = decoded
             elif key == "x-sim":
-                readers = {**SURVIVE_KEY_PARSERS, MEASURED: read_measured, "like": read_like}
+                readers = {MEASURED: read_measured, "like": read_like}
                 body[key] = behaviour.parse_settings(value, (*path, key), partial(self.report_x_sim, value), **readers)
             elif not key.startswith("x-"):
                 body[key] = value

@@ -8,7 +8,6 @@ from collections.abc import Mapping
 from typing import Any
 
 from swarmsim.api.behaviour import SETTINGS
-from .findings import Category, Cause, WorkloadRole
 from .measured import COUNT_KEYS, DISCARDED_KEYS, MEASURED
 from .schema import DEPRECATED, FILE, SERVICE, UNSUPPORTED, Either, Fields, ListOf, SchemaRule, Since
 
@@ -56,19 +55,9 @@ def _measured_schema() -> JsonSchema:
 
 
 def x_sim_keys() -> dict[str, JsonSchema]:
-    findings = {"enum": [*map(str, Category), *map(str, Cause)]}
     return {
         **{key: {**setting.schema, "description": setting.description} for key, setting in SETTINGS.items()},
         MEASURED: _measured_schema(),
-        "accept": {
-            "title": "string or list",
-            "anyOf": [findings, {"type": "array", "items": findings}],
-            "description": "The findings of `survive` that the service can live with, by cause or category.",
-        },
-        "role": {
-            "enum": list(map(str, WorkloadRole)),
-            "description": "The kind of service that `survive` takes it for. By default, the role is inferred.",
-        },
     }
 
 

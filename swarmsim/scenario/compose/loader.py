@@ -49,6 +49,7 @@ class Stack:
         self.others: tuple[Stack, ...] = ()
         self._first_part: Stack | None = None  # for a combined stack: its first part
         self._depends_on_as_needs = False
+        self._after_update: Callable[[ServiceSpec], ServiceSpec] | None = None
         if naming.stack:
             # The real `docker stack deploy` does not send `oom_score_adj`, unlike `docker service create` and `update`.
             for body in loaded.config.services.values():
@@ -155,12 +156,13 @@ class Stack:
         rest.services = tuple(spec for spec in self.services if spec.name not in excluded)
         return rest
 
-    def with_specs(self, change: Callable[[ServiceSpec], ServiceSpec]) -> Stack:
-        """Return a copy with `change` applied to the spec of every service."""
+    def with_specs(self, change: Callable[[ServiceSpec], ServiceSpec], in_updates: bool = False) -> Stack:
+        """Return a copy with `change` applied to the spec of every service, and optionally to what `update` returns."""
         changed = copy.copy(self)
         changed.services = tuple(map(change, self.services))
-        changed.others = tuple(other.with_specs(change) for other in self.others)
-        changed._first_part = self._first_part and self._first_part.with_specs(change)
+        changed.others = tuple(other.with_specs(change, in_updates) for other in self.others)
+        changed._first_part = self._first_part and self._first_part.with_specs(change, in_updates)
+        changed._after_update = change if in_updates else self._after_update
         return changed
 
     def with_measured(self, times: Mapping[str, Body]) -> Stack:
@@ -204,7 +206,7 @@ class Stack:
         spec = self._convert_service(loaded, short_name)
         self._warn(*loaded.warnings())
         original.used_variables |= loaded.used_variables
-        return spec
+        return self._after_update(spec) if self._after_update else spec
 
     def with_keys(self, name: str, keys: Mapping[str, Any]) -> Stack:
         """Return a stack with only the service `name`, in which `keys` replace its own. None removes a key."""

@@ -6,7 +6,6 @@ from typing import Any, NamedTuple
 
 from swarmsim.api.behaviour import settings_from_labels
 from . import schema
-from .findings import SURVIVE_KEY_PARSERS, WorkloadRole
 from .loader import Stack
 from .measured import MEASURED, is_times_file
 from .reader import STANDARD_INPUT, KeyPath
@@ -86,7 +85,7 @@ def x_sim_settings(stack: Stack, service: str) -> dict[str, Any]:
     """Return a service's `x-sim` settings. Settings given as labels take precedence."""
     body = service_keys(stack, service)
     labels = {**((body.get("deploy") or {}).get("labels") or {}), **(body.get("labels") or {})}
-    return {**(body.get("x-sim") or {}), **settings_from_labels(labels, **SURVIVE_KEY_PARSERS)}
+    return {**(body.get("x-sim") or {}), **settings_from_labels(labels)}
 
 
 def is_times_file_of(stack: Stack, file: str) -> bool:
@@ -106,15 +105,6 @@ def own_warnings(stack: Stack) -> list[str]:
 
 def used_variables(stack: Stack) -> set[str]:
     return {name for part in stack.parts for name in part._loaded.used_variables}
-
-
-def accepted_findings(stack: Stack, service: str) -> tuple[str, ...]:
-    """Return the findings of `survive` that a service accepts with `x-sim: {accept: ...}`."""
-    return tuple(x_sim_settings(stack, service).get("accept", ()))
-
-
-def declared_role(stack: Stack, service: str) -> WorkloadRole | None:
-    return x_sim_settings(stack, service).get("role")
 
 
 def volume_names(stack: Stack) -> set[str]:

@@ -32,6 +32,8 @@ DEFAULT_START = "steady + 5s"
 DURATION, DURATION_TEXT = "30s", "30 s"
 #: How long the containers of `late-crash` run before they exit, in seconds.
 LATE_CRASH_SECONDS = 60
+#: The tags of the releases that the cases deploy. Each stands for a new build of the version that the file has.
+MADE_UP_TAGS = (":next", ":misspelt", ":broken", ":unstable")
 #: In a large cluster, only this many nodes are crashed, plus the essential ones: those that hold a service's data or
 #: all its tasks.
 MAX_SAMPLED_NODES = 20

@@ -9,16 +9,16 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from swarmsim.api.constraints import Constraint
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.records import dataclass
 from swarmsim.api.specs import ContainerSpec, Mount
 from swarmsim.scenario.catalogue import Keeps
-from ..compose.findings import WorkloadRole
 from ..deployment.placement_check import constraints_of, tasks_per_node
 from ..loader import Scenario
 from .facts import ServiceFacts
 from .images import RANDOM_NAME, WORKING_DIR, ProgramFolder, is_persistent, program_folder, settings_of
 from .roles import ServiceRole, roles
-from .storage import CONFIG_FILES, Worth, backing_of, data_mounts, digest, image_name, mount_at, worth_by_name
+from .storage import CONFIG_FILES, Worth, backing_of, data_mounts, digest, files_at, image_name, mount_at, worth_by_name
 
 #: The keys of the constraints that select particular nodes.
 _SPECIFIC_KEY = re.compile(r"node\.(hostname|id)|(node|engine)\.labels\..+", re.IGNORECASE)
@@ -72,6 +72,13 @@ class DataLayout:
         own = self.program.all if self.program and folder.is_programs else ()
         return own[folder.position] if folder.position < len(own) else None
 
+    @property
+    def own_files(self) -> dict[str, Mount]:
+        """The folders that the program itself writes, as `files_at` names them, each with its mount. Not backups."""
+        own = (f for f in self.folders if f.path and (f.is_programs or not (self.program or _BACKUP.search(f.path))))
+        mounts = ((folder.path, mount_at(self.container.mounts, folder.path)) for folder in own)
+        return {files: m for path, m in mounts if m and not m.read_only for files in sorted(files_at(m, path))}
+
     def with_data_on(self, *holders: str, is_known: bool = True) -> DataLayout:
         return replace(self, nodes=self.nodes._replace(holders=holders, is_known=is_known))
 
@@ -95,6 +102,7 @@ def layout_of(facts: ServiceFacts, container: ContainerSpec, program: ProgramFol
     container = replace(container, mounts=mounts)
     own = program.all if program else ()
     is_certain = all(folder.is_checked and not _may_be_configured(container, folder, own) for folder in own)
+    is_certain = is_certain or bool(container.behaviour.data)
     folders = _folders(container, role, program)
     targets = {mount.target for mount in mounts}
     declared = dict.fromkeys(folder.volume for folder in own if folder.volume and folder.volume not in targets)

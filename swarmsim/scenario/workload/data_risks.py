@@ -52,6 +52,14 @@ class RiskKind(StrEnum):
         return self in (RiskKind.OTHER_NODE, RiskKind.ANY_NODE)
 
 
+class FolderGuess(StrEnum):
+    """The reasons why it is only a guess which folder has a program's data. `x-sim: {data: PATH}` settles them."""
+
+    CONFIGURED = "It may keep its data on another of its mounts. x-sim: {data: PATH} can say where it does."
+    WHICH_PATH = "The files do not show which of the two paths the program uses. x-sim: {data: PATH} can say so."
+    UNCHECKED = "The data folder of this image has not been checked. x-sim: {data: PATH} can confirm it."
+
+
 class DataRisk(NamedTuple):
     kind: RiskKind
     place: str  # where the data is, such as `volume data`, `/srv/db` or `no volume`
@@ -73,6 +81,11 @@ class DataRisk(NamedTuple):
     @property
     def is_certain(self) -> bool:
         return not self.doubt
+
+    @property
+    def is_harm(self) -> bool:
+        """Whether it is harm if it happens. With a `doubt`, that rests on one guess."""
+        return self.is_certain or (self.worth is Worth.IMPORTANT and isinstance(self.doubt, FolderGuess))
 
     @property
     def is_due_to_image(self) -> bool:
@@ -110,9 +123,6 @@ _DOUBTS = {
     Worth.UNKNOWN: "The file does not show whether this data matters. If it does, write x-sim: {role: stateful}.",
     Worth.IMPORTANT: "",
 }
-_CONFIGURED = "It may keep its data on another of its mounts. If so, write x-sim: {{accept: {}}}."
-_WHICH_PATH = "The files do not show which of the two paths the program uses. x-sim: {data: PATH} can say so."
-_UNCHECKED = "The data folder of this image has not been checked. x-sim: {data: PATH} can confirm it."
 _MEMBERS = "It can get the data from the other members of its cluster. If not, write x-sim: {role: stateful}."
 ONE_PINNED_REPLICA = "merge the copies, and run one replica that is pinned to its node"
 _ONE_NODE_EACH = "run each replica as a service of its own, pinned to its node"
@@ -136,7 +146,9 @@ def data_risks(old: DataLayout, new: DataLayout) -> list[DataRisk]:
     """Return the risks to the old container's data, the certain ones first. With `old` as `new`, those of a restart."""
     risks = [_with_basis(risk, folder, old, new) for folder in old.folders for risk in _risks_of(folder, old, new)]
     distinct = {(risk.kind, risk.reason): risk for risk in sorted(risks, key=lambda risk: risk.is_certain)}
-    return sorted(distinct.values(), key=lambda risk: (not risk.is_certain, list(RiskKind).index(risk.kind)))
+    return sorted(
+        distinct.values(), key=lambda risk: (not risk.is_certain, not risk.is_harm, list(RiskKind).index(risk.kind))
+    )
 
 
 def finds_its_data(old: DataLayout, new: DataLayout) -> bool:
@@ -145,6 +157,21 @@ def finds_its_data(old: DataLayout, new: DataLayout) -> bool:
     folders = old.folders[:1] if old.program else old.folders
     mounts = (mount_at(old.container.mounts, folder.path) for folder in folders if folder.path)
     return any(mount and files_at(mount, mount.target) and mount not in lost for mount in mounts)
+
+
+def gets_old_files(old: DataLayout, new: DataLayout) -> bool:
+    """Return whether the new program comes across the files of the old one. A shared volume for dumps is not enough."""
+    if old.program is None or new.program is None or not (old.is_program_certain and new.is_program_certain):
+        return share_files(data_mounts(old.container), new.container.mounts)
+    old_mount = mount_at(old.container.mounts, old.program.path)
+    new_mount = mount_at(new.container.mounts, new.program.path)
+    if files_at(old_mount, old.program.path) & files_at(new_mount, new.program.path):
+        return True
+    if old_mount is None or new.program.setting or not new.program.volume:
+        return False
+    # PostgreSQL 18 has another default folder, but refuses to start if it sees old files elsewhere in its volume.
+    nearby = (mount for mount in new.container.mounts if is_within(mount.target, [new.program.volume]))
+    return share_files([old_mount], nearby)
 
 
 def first_mounts(old: DataLayout, new: DataLayout) -> list[Mount]:
@@ -173,9 +200,11 @@ def sparing_minorities(
 
     `affected` has, for each service, the number of tasks that start without their data.
     """
-    if not is_minority(scenario, name, affected):
-        return list(risks)
-    return [risk._replace(doubt=risk.doubt or _MEMBERS) for risk in risks]
+    return sparing(risks) if is_minority(scenario, name, affected) else list(risks)
+
+
+def sparing(risks: Sequence[DataRisk]) -> list[DataRisk]:
+    return [risk._replace(doubt=_MEMBERS) if risk.is_harm else risk for risk in risks]
 
 
 def is_minority(scenario: Scenario, name: str, affected: Mapping[str, int]) -> bool:
@@ -220,7 +249,7 @@ def _with_basis(risk: DataRisk, folder: Folder, old: DataLayout, new: DataLayout
     if not (misses_folder or risk.kind in (RiskKind.HOSTNAME, RiskKind.OTHER_FOLDER)):
         return risk
     is_checked = all(layout.program is None or layout.program.is_checked for layout in (old, new))
-    return risk._replace(needs_catalogue=True, doubt=risk.doubt if is_checked else _UNCHECKED)
+    return risk._replace(needs_catalogue=True, doubt=risk.doubt if is_checked else FolderGuess.UNCHECKED)
 
 
 def _risks_of(folder: Folder, old: DataLayout, new: DataLayout) -> Iterator[DataRisk]:
@@ -228,7 +257,7 @@ def _risks_of(folder: Folder, old: DataLayout, new: DataLayout) -> Iterator[Data
     if mount is not None and mount.is_in_memory:
         return  # a tmpfs marks the data as disposable
     if mount is None or not files_at(mount, folder.path):
-        yield _ends_with_container(folder, mount, old, new.rule)
+        yield _ends_with_container(folder, mount, old)
         return
     own = old.program_folder(folder)
     path = folder.path if own and own.is_fixed else (new.program_folder(folder) or folder).path
@@ -244,15 +273,17 @@ def _risks_of(folder: Folder, old: DataLayout, new: DataLayout) -> Iterator[Data
 # ---- data that ends with its container ----------------------------------------------------------------------
 
 
-def _ends_with_container(folder: Folder, mount: Mount | None, old: DataLayout, rule: str) -> DataRisk:
+def _ends_with_container(folder: Folder, mount: Mount | None, old: DataLayout) -> DataRisk:
     doubt = _DOUBTS[folder.worth]
     if folder.is_programs and not old.is_program_certain:
-        doubt = _CONFIGURED.format(rule)
+        doubt = FolderGuess.CONFIGURED
+    program = old.program_folder(folder)
+    if program and program.subfolders and any(program.may_be_covered_by(m.target) for m in old.container.mounts):
+        doubt = "The folder that it mounts may have all its data. x-sim: {data: PATH} can confirm that."
     if mount is not None and not (folder.is_programs and mount.options.get("declared_by") == "image"):
         place = label_of(mount) if mount.source else f"anonymous volume at {mount.target}"
         reason = f"every task gets a new, empty volume at {mount.target}"
         return DataRisk(RiskKind.ANONYMOUS, place, reason, folder.worth, doubt, mount)
-    program = old.program_folder(folder)
     setting = program.setting if program else ""
     where = f"the data folder in {setting}" if setting else f"its data folder {folder.path}"
     reason = (
@@ -276,9 +307,9 @@ def _other_files(folder: Folder, mount: Mount, path: str, old: DataLayout, new: 
     risk = DataRisk(RiskKind.OTHER_STORAGE, place, "", folder.worth, doubt=doubt, old=mount, new=replacement)
     # The same files at another path may be a mistake or its correction, unless the program's folder is known.
     if not folder.is_programs:
-        doubt = doubt or _WHICH_PATH
+        doubt = doubt or FolderGuess.WHICH_PATH
     elif not new.is_program_certain:
-        doubt = _CONFIGURED.format(new.rule)
+        doubt = FolderGuess.CONFIGURED
     files = files_at(mount, mount.target)
     # A second mount of the same files that was there before is not where they have moved.
     kept = [m for m in old.container.mounts if m.target != mount.target and not _is_configured_with(m, folder, new)]
@@ -373,7 +404,7 @@ def _other_node(folder: Folder, mount: Mount, kept: Mount, old: DataLayout, new:
     risk = DataRisk(RiskKind.REDEFINED, place, "", folder.worth, doubt=_DOUBTS[folder.worth], old=mount, new=kept)
     backings = old.backings.get(mount.source), new.backings.get(mount.source)
     is_redefined = None not in backings and backings[0] != backings[1]
-    if not is_redefined and (not kept.local_data or not mount.local_data or behaviour.is_shared(kept.source)):
+    if not is_redefined and (not kept.local_data or not mount.local_data or behaviour.is_shared(kept)):
         return
     nodes = new.nodes._replace(allowed=tuple(n for n in new.nodes.allowed if not behaviour.lacks_path(n, kept.source)))
     kind, how, guess = _move(old.nodes, nodes)
@@ -391,8 +422,15 @@ def _other_node(folder: Folder, mount: Mount, kept: Mount, old: DataLayout, new:
         yield risk._replace(reason=reason, doubt=doubt)
     elif kind:
         if looks_like_network_path(kept):
-            doubt = f"If all nodes mount the same storage there, say so with {as_shared(kept.source)}."
+            doubt = offer_to_share(kept)
         yield risk._replace(kind=kind, reason=f"each node has its own copy of {place}, and {how}", doubt=doubt)
+
+
+def offer_to_share(mount: Mount) -> str:
+    """Return a sentence on how to declare that the mount is shared, or "" for a volume that is plainly local."""
+    if mount.type != "bind" and "labels" in mount.options and not mount.device:
+        return ""
+    return f"If every node mounts the same storage there, say so with {as_shared(mount.device or mount.source)}."
 
 
 def as_shared(*sources: str) -> str:

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from copy import copy
 from typing import NamedTuple
 
+from swarmsim.api.findings import Cause
 from swarmsim.errors import ScenarioError
-from ..compose.findings import Cause
 from ..loader import Scenario
 from ..steps.scale import Scale
 from ..steps.update import Update

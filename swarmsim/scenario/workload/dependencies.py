@@ -12,9 +12,9 @@ from collections.abc import Iterator
 from itertools import pairwise
 from typing import NamedTuple
 
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.specs import Replicated, ServiceSpec
 from swarmsim.world.sim.registry import repository
-from ..compose.findings import WorkloadRole
 from ..loader import Scenario
 from .facts import under_another_stack_name
 from .roles import name_stem, roles

@@ -11,10 +11,10 @@ from functools import cached_property
 from itertools import product
 
 from swarmsim.api.behaviour import all_dependencies
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.specs import PublishMode, Replicated, ServiceSpec
 from swarmsim.trace.application import PathStep, RequestPath
 from swarmsim.world.sim.registry import repository
-from ..compose.findings import WorkloadRole
 from ..files.writer import as_flow
 from ..loader import Scenario
 from .dependencies import dependencies

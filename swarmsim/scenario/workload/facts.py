@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property
 
+from swarmsim.api.findings import Cause
 from swarmsim.api.health import Health, first_verdict, health_check
 from swarmsim.api.mounts import local_data, shared_data
 from swarmsim.api.specs import (
@@ -25,8 +26,7 @@ from swarmsim.api.specs import (
     is_within,
 )
 from swarmsim.api.values import Micros
-from ..compose.findings import Cause
-from ..compose.origin import accepted_findings, external_volumes
+from ..compose.origin import external_volumes
 from ..deployment.placement_check import constraints_of, eligible, has_host_port, satisfies, tasks_per_node
 from ..language.cluster_schema import HostConfig
 from ..loader import Scenario
@@ -74,9 +74,10 @@ def doubt_about_nodes(option: str) -> str:
 
 
 def looks_like_network_path(mount: Mount) -> bool:
-    """Return whether the name of a host path, or of a volume that is not plainly local, suggests shared storage."""
-    is_plain_volume = "labels" in mount.options and not driver_options(mount).get("device")
-    return not is_plain_volume and bool(_NETWORK_PATH.search(f"{mount.source} {mount.options.get('driver_opts', '')}"))
+    """Return whether a host path, a volume's device, or the name of an external volume suggests shared storage."""
+    options = driver_options(mount)
+    is_own_name = "labels" in mount.options or options.get("device")  # which may begin with the name of the stack
+    return bool(_NETWORK_PATH.search(str(options.get("device", "")) if is_own_name else mount.source))
 
 
 class ServiceFacts:
@@ -99,8 +100,7 @@ class ServiceFacts:
         self.has_healthcheck = health_check(self.container) is not None
 
     def accepts(self, cause: Cause) -> bool:
-        names = accepted_findings(self.scenario.stack.part_defining(self.name), self.name)
-        return cause in names or cause.category in names
+        return cause.is_among(self.container.behaviour.accept)
 
     @property
     def has_data_per_slot(self) -> bool:
@@ -168,8 +168,8 @@ class ServiceFacts:
     @property
     def custom_host_paths(self) -> list[str]:
         """The bind mounts that an operator must have created on the node."""
-        binds = (m.source for m in self.container.mounts if m.type == "bind" and not _ON_EVERY_HOST.fullmatch(m.source))
-        return [path for path in binds if not self.container.behaviour.is_shared(path)]
+        binds = (m for m in self.container.mounts if m.type == "bind" and not _ON_EVERY_HOST.fullmatch(m.source))
+        return [mount.source for mount in binds if not self.container.behaviour.is_shared(mount)]
 
     @property
     def assumed_host_paths(self) -> list[str]:

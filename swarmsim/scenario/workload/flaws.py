@@ -4,17 +4,18 @@ A *doubt* is the reason why a harm only warns, in complete sentences. It is "" f
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import NamedTuple
 
+from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.api.specs import ContainerSpec, PublishMode, UpdateOrder
 from swarmsim.text import Predicate
-from ..compose.findings import Cause, WorkloadRole
 from .data_risks import ONE_PINNED_REPLICA
 from .dependencies import dependencies
 from .facts import ServiceFacts, doubt_about_nodes
 from .images import program_folder, refusing_row
 from .roles import ServiceRole, roles
-from .storage import files_at, mount_at
+from .storage import data_mounts, files_at, mount_at
 
 PORT_REASON = "clients of the old address are not served until somebody changes DNS or a floating address"
 PORT_ADVICE = "pin it to the node that its clients use, let a floating address follow it, or use mode: ingress"
@@ -61,6 +62,14 @@ def refused_start(new: ContainerSpec, old: ContainerSpec | None = None) -> Flaw 
 def _data_files(container: ContainerSpec) -> set[str]:
     folder = program_folder(container, is_database=True)
     return set(files_at(mount_at(container.mounts, folder.path), folder.path)) if folder else set()
+
+
+def made_read_only(old: ContainerSpec, new: ServiceFacts) -> Flaw | None:
+    """Report a database that sees its old files, but cannot write them."""
+    is_read_only = any(replace(mount, read_only=True) in new.container.mounts for mount in data_mounts(old))
+    if not is_read_only or new.has_volume or roles(new.scenario)[new.name].store != "database":
+        return None
+    return Flaw(Predicate("cannot write its data", "cannot write their data"), "its mount is read-only", "remove :ro")
 
 
 def blocks_its_updates(facts: ServiceFacts) -> bool:

@@ -66,7 +66,7 @@ class ProgramFolder(NamedTuple):
 
     def may_be_covered_by(self, path: str) -> bool:
         """Return whether `path` is a part of the folder that may have all its data."""
-        is_inside = is_within(path, [self.path])
+        is_inside = is_within(path, [self.path]) and self.keeps is not Keeps.ALWAYS  # an application needs all of it
         return is_inside and (self.subfolders is None or posixpath.relpath(path, self.path) in self.subfolders)
 
 
@@ -117,7 +117,7 @@ def _all_rows(container: ContainerSpec) -> Sequence[KnownImage]:
         rows = [row._replace(program=row.program or "Its program", upgrade=stated.upgrade) for row in rows]
     if stated.data:
         folder, also = stated.data[0], [{"folder": path} for path in stated.data[1:]]
-        keys: dict[str, Any] = {"folder": folder, "subfolders": None, "working_dir": "", "also": also}
+        keys: dict[str, Any] = {"folder": folder, "working_dir": "", "also": also}
         rows = [row._replace(**keys, sources=["x-sim"], other_variants="") for row in rows]
     return rows
 

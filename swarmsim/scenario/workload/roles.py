@@ -24,16 +24,16 @@ from functools import cached_property
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.mounts import shared_data
 from swarmsim.api.specs import RestartCondition, UpdateOrder
 from swarmsim.scenario.catalogue import Keeps, store_names
 from swarmsim.world.sim.registry import repository
 from ..compose import origin
-from ..compose.findings import WorkloadRole
 from ..compose.loader import Stack
 from ..loader import Scenario
 from .facts import LONG_DELAY, ServiceFacts, under_another_stack_name
-from .images import known_image, program_folder
+from .images import is_persistent, known_image, program_folder
 from .storage import mount_at
 
 #: What each role means for a service, as docs/reference/findings.md#roles shows it.
@@ -150,6 +150,10 @@ _SERVER_IMAGE = _any_of(
 _SERVER_PROGRAMS = "gunicorn, uvicorn, daphne, uwsgi, puma, rails s(erver)?, php fpm, sidekiq"
 _SERVER_PROGRAM = _any_of(_SERVER_PROGRAMS)
 _SERVER_COMMAND = _any_of(f"{_SERVER_PROGRAMS}, worker, queue work, messenger consume")
+_QUEUE_WORKER = _any_of(
+    "(celery|rq|airflow|prefect) (.* )?worker, rqworker, sidekiq, resque work, dramatiq, huey consumer, "
+    "queue (work|listen), artisan horizon, messenger consume"
+)
 #: What may stand before the program of a shell command.
 _WRAPPERS = re.compile(
     r"(?:(?:\S*/)?(?:(?:ba|a)?sh(?: -[\w-]+)*|exec|tini(?: --)?|gosu \S+|\S*entrypoint\S*|\w+=\S*)\s+)*"
@@ -193,7 +197,10 @@ class ServiceRole(NamedTuple):
     keeps_data: bool = False  # a new version may convert data, so that the old version can no longer read it
     seems_to_end: bool = False  # its name or command suggests a one-off task, whatever its restart policy
     keeps_running: bool = False  # it is known to be no one-off task
-    is_server: bool = False  # it declares a role other than `job`, runs a known server, or has a port or route
+    is_server: bool = (
+        False  # it declares a role other than `job`, runs a known server or worker, or has a port or route
+    )
+    persists: bool = False  # a cache that is told to keep its data
     is_standby: bool = False  # a store that copies from another service, outside a cluster
 
     @property
@@ -208,7 +215,7 @@ class ServiceRole(NamedTuple):
     @property
     def is_single_database(self) -> bool:
         """Whether it is a database that is not part of a cluster, so that nothing copies data between its replicas."""
-        return self.store == "database" and not self.group
+        return (self.store == "database" or self.persists) and not self.group
 
     @property
     def title(self) -> str:
@@ -228,14 +235,23 @@ def roles(scenario: Scenario) -> Mapping[str, ServiceRole]:
     return _role_cache[scenario.stack]
 
 
+def is_one_off(scenario: Scenario, name: str) -> bool:
+    """Return whether it is meant to end. In a stack or dump, `condition: none` says so, unless it is a server."""
+    spec = scenario.services[name]
+    role, policy = roles(scenario)[name], spec.task.restart
+    is_deployed = scenario.is_stack_file or bool(scenario.now) or "com.docker.stack.namespace" in spec.labels
+    is_never_restarted = is_deployed and policy is not None and policy.condition is RestartCondition.NONE
+    return role.role is WorkloadRole.JOB or (is_never_restarted and not role.is_server)
+
+
 class _Evidence(ServiceFacts):
     """The evidence for one service's role. Each `..._reason` property is "" if its rule does not apply."""
 
     def __init__(self, scenario: Scenario, name: str) -> None:
         super().__init__(scenario, name)
         self.stack = scenario.stack.part_defining(name)
-        self.short_name = name.removeprefix(f"{self.stack.name}_") if self.stack.name else name
-        self.declared = origin.declared_role(self.stack, name)
+        self.short_name = name.removeprefix(f"{self.spec.labels.get('com.docker.stack.namespace', self.stack.name)}_")
+        self.declared = self.container.behaviour.role
         self.repository = repository(self.container.image)
         self.known = known_image(self.container)
         if self.container.behaviour.like:
@@ -256,7 +272,8 @@ class _Evidence(ServiceFacts):
             is_clustered=self.is_clustered and self.has_peers,
             seems_to_end=self.seems_to_end and not members,
             keeps_running=self.keeps_running,
-            is_server=self.declared not in (None, WorkloadRole.JOB) or self._runs_known_server or self._serves,
+            is_server=self._is_server,
+            persists=self.store == "cache" and is_persistent(self.container),
             # A declared singleton runs alone on purpose. Other roles ignore this field.
             runs_alone=bool(self.declared or (must_be_single and not self._serves)),
         )
@@ -364,6 +381,12 @@ class _Evidence(ServiceFacts):
         if (self._serves and self.port_is_proof) or (self._asks_for_every_restart and self.has_sign_of_a_server):
             return True
         return self._runs_known_server
+
+    @property
+    def _is_server(self) -> bool:
+        if self.declared is not None:
+            return self.declared is not WorkloadRole.JOB
+        return bool(self.store or self._runs_known_server or self._serves or _QUEUE_WORKER.search(self.command))
 
     @property
     def _runs_known_server(self) -> bool:

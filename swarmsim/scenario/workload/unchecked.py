@@ -4,9 +4,9 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from math import inf
 
+from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.specs import ContainerSpec, ServiceSpec
 from swarmsim.text import join_and
-from ..compose.findings import WorkloadRole
 from ..loader import Scenario
 from .data_layout import DataLayout, data_layout
 from .images import is_well_known, known_image, name_and_tag, version_of

@@ -1,4 +1,4 @@
-"""Decides why two containers of a service write the same data, and whether that is an error.
+"""Decides why two containers write the same data, and whether that is harm.
 
 `plan`, `survive` and the check *harm* ask here. `analysis/history/writers.py` finds the overlaps in a run.
 """
@@ -6,11 +6,16 @@
 from enum import Enum, auto
 from typing import NamedTuple
 
-from ..compose.findings import WorkloadRole
+from swarmsim.api.findings import WorkloadRole
+from .data_layout import data_layout
 from .facts import ServiceFacts
 from .roles import ServiceRole, roles
+from .storage import Worth, data_mounts, share_files
 
-_DOUBT = "Its role is a guess. If two must not write at once, write x-sim: {role: stateful}."
+_DOUBT = (
+    "Its role is a guess. If two must not write at once, write x-sim: {role: stateful}. "
+    "Otherwise write x-sim: {role: stateless}."
+)
 
 
 class WriterCause(Enum):
@@ -18,17 +23,17 @@ class WriterCause(Enum):
     REPLICAS = auto()  # two replicas run on one node
     SLOW_STOP = auto()  # the old container has outlasted the minute for which Swarm waits
     LONG_GRACE = auto()  # its grace period would let it, but no run has shown that
+    SECOND_SERVICE = auto()  # another service, or this one under its former name, writes the same files
     STALE = auto()  # the old container still runs on a node that the managers have given up
 
 
 class WriterRisk(NamedTuple):
     cause: WriterCause
-    role: ServiceRole
+    facts: ServiceFacts
 
     @property
-    def is_severe(self) -> bool:
-        """Whether the stack file itself brings the two writers about."""
-        return self.cause not in (WriterCause.LONG_GRACE, WriterCause.STALE)
+    def role(self) -> ServiceRole:
+        return roles(self.facts.scenario)[self.facts.name]
 
     @property
     def doubt(self) -> str:
@@ -36,8 +41,26 @@ class WriterRisk(NamedTuple):
         return "" if self.role.needs_one_writer else _DOUBT
 
     @property
-    def is_error(self) -> bool:
-        return self.is_severe and not self.doubt
+    def is_harm(self) -> bool:
+        """With a `doubt`, that rests on one guess. Containers that always share files, or a cache, have no harm."""
+        role = self.role
+        is_cache = role.store == "cache" and not role.persists
+        if self.cause is WriterCause.LONG_GRACE or (self.cause is WriterCause.STALE and is_cache):
+            return False
+        if role.needs_one_writer:
+            return True
+        facts, own = self.facts, data_mounts(self.facts.container)
+        others = (spec.task.container for name, spec in facts.scenario.services.items() if name != facts.name)
+        if facts.size > 1 or any(share_files(own, data_mounts(other)) for other in others):
+            return False
+        return any(folder.worth is Worth.IMPORTANT for folder in data_layout(facts.scenario, facts.name).folders)
+
+
+def are_rival_stores(own: ServiceFacts, other: ServiceFacts) -> bool:
+    """Return whether two services must not write the same files: they are databases, or run the same store."""
+    first, second = (roles(facts.scenario)[facts.name] for facts in (own, other))
+    are_stores = all(role.store or role.embeds_database for role in (first, second))
+    return first.store == second.store == "database" or (are_stores and own.image == other.image)
 
 
 def minds_two_writers(role: ServiceRole) -> bool:
@@ -58,12 +81,3 @@ def can_have_two_writers(facts: ServiceFacts, role: ServiceRole) -> bool:
         return facts.starts_first and facts.replicas == 1 and facts.capacity != 1
     has_replicas = (facts.replicas or 0) > 1 and not facts.has_data_per_slot
     return (facts.starts_first or has_replicas) and facts.capacity != len(facts.eligible)
-
-
-def cause_of_overlap(*, starts_first: bool, are_replicas: bool, outlasted_wait: bool) -> WriterCause:
-    """Return why two containers ran at once. `starts_first` says that an update with that order was in progress."""
-    if starts_first:
-        return WriterCause.START_FIRST
-    if are_replicas:
-        return WriterCause.REPLICAS
-    return WriterCause.SLOW_STOP if outlasted_wait else WriterCause.STALE

@@ -117,7 +117,7 @@ def make_test(played: Result, question: str, reads: list[str]) -> Generator[int,
     own = played.scenario.data.get("expect") or ()
     broken = sorted({result.scenario.stack.short_name(name) for result in results for name in _broken_services(result)})
     data["expect"] = [*own, *(allowing_repair(item, broken) for item in _expectations(results, bool(refusals), broken))]
-    results = yield from runner.run(data, rounds_left=0)
+    results = yield from _excuse_untested(data, runner, first=len(own))
     remarks = list(_left_broken(results))
     if accepted := _accept_harm(data, results, broken):
         results = yield from runner.run(data, rounds_left=0)
@@ -253,6 +253,15 @@ def _has_done_its_work(history: History, name: str) -> bool:
     last_exits = {recorded.event.name: recorded.event for recorded in history.trace.of(ContainerExited)}
     finished = {slot for slot, last in last_exits.items() if last.why == "exited" and last.code == 0}
     return all(finished.issuperset(group.names) for group in missing.groups)
+
+
+def _excuse_untested(data: dict[str, Any], runner: Runner, first: int) -> Generator[int, None, list[Result]]:
+    """Add `nothing_happens` to the expectations from position `first` on that some seed does not test."""
+    results = yield from runner.run(data, rounds_left=0)
+    untested = [n for n in range(first, len(data["expect"])) if any(run.verdicts[n].is_untested for run in results)]
+    for position in untested:
+        data["expect"][position]["nothing_happens"] = True
+    return (yield from runner.run(data, rounds_left=0)) if untested else results
 
 
 def _delay_uncertain_commands(data: ScenarioData, runner: Runner) -> Generator[int, None, list[Result]]:

@@ -50,7 +50,7 @@ class CommandEnvironment:
         for path in self.folder.glob("stack.*"):
             with suppress(YAMLError, AttributeError, LookupError, TypeError):  # Docker has refused the file too
                 services = YAML(typ="safe").load(path.read_bytes())["services"]
-                names += [str(name) for name, keys in services.items() if set(keys.get("x-sim") or ()) - {"accept"}]
+                names += [str(name) for name, keys in services.items() if keys.get("x-sim")]
             path.unlink()
         return sorted(names)
 

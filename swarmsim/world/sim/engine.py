@@ -26,7 +26,7 @@ from swarmsim.api.container_checks import creation_error
 from swarmsim.api.csi import CsiError
 from swarmsim.api.engine import STARTED_BEFORE, ContainerError, Prepare, Remove, Start, Stop, Wait, WatchHealth
 from swarmsim.api.health import Health, first_verdict, health_check
-from swarmsim.api.mounts import StorageOutage
+from swarmsim.api.mounts import StorageOutage, local_data
 from swarmsim.api.objects import Network, Task
 from swarmsim.api.present import FailureKind
 from swarmsim.api.records import dataclass
@@ -469,7 +469,7 @@ class Engine:
 
     def _record_mounts(self, container: Container, cause: int) -> None:
         spec = container.spec.spec.container
-        sources = tuple(m.local_data for m in spec.mounts if m.local_data and not spec.behaviour.is_shared(m.source))
+        sources = local_data(spec)
         if sources:
             self.record(DataMounted(self.host.name, container.task, container.name, sources), cause)
 

@@ -65,14 +65,15 @@ def test_an_update_that_lacks_only_made_up_nodes_is_a_warning(plan: PlanChange, 
     assert (planned.code, planned.rules("error" if code else "warning")) == (code, ["update-stuck"])
 
 
-@pytest.mark.parametrize(("keys", "code"), [({}, 0), ({"x-sim": {"role": "stateful"}}, 1)])
-def test_two_writers_are_an_error_only_if_the_role_is_known(
-    plan: PlanChange, survive: Survive, keys: Any, code: int
-) -> None:
+@pytest.mark.parametrize(
+    ("keys", "state"),
+    [({}, "UNKNOWN"), ({"x-sim": {"role": "stateful"}}, "FAIL"), ({"volumes": ["nfs:/other"]}, "PASS")],
+)
+def test_two_writers_fail_only_if_the_role_is_known(plan: PlanChange, survive: Survive, keys: Any, state: str) -> None:
     app = {"volumes": ["nfs:/uploads"], "deploy": {"update_config": {"order": "start-first"}}, **keys}
 
     for out in (plan({"app": app}, {"app": app | RESTART}), survive({"app": app}, f"{NODES} --failure update")):
-        assert out.code == code
+        assert (out.code, f"{state}: " in out.text) == (state != "PASS", True)
         assert "[two-writers]" in out.text
 
 

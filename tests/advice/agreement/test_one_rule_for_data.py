@@ -46,7 +46,7 @@ RESTARTS: dict[str, tuple[Keys, str]] = {
     "only the journal": (pinned("mongo:7", "one:/data/db/journal"), "mounted at its data folder /data/db"),
     "MongoDB's folder": (pinned("redis:7", "one:/data/db", command="--appendonly yes"), "at its data folder /data"),
     "append-only files": (pinned("redis:7", "one:/data/appendonlydir", command="--appendonly yes"), ""),
-    "parts of the folder": (pinned("neo4j:5", "one:/data/databases", "two:/data/transactions"), ""),
+    "part of an application's folder": (pinned("vaultwarden/server:1", "one:/data/attachments"), "o volume is"),
     "folder above": (pinned("postgres:16", "one:/var/lib/postgresql"), "declares a volume of its own"),
     "folder of version 18": (pinned("postgres:18", "one:/var/lib/postgresql"), ""),
     "unknown version": (pinned("postgres", "one:/var/lib/postgresql"), ""),
@@ -68,11 +68,8 @@ def test_all_commands_agree_on_whether_a_restart_loses_data(keys: Keys, reason: 
         assert reason in text
 
 
-@pytest.mark.parametrize(
-    "keys", [pinned("grafana/grafana:11"), pinned("mysql:8", "one:/sql", "./my.cnf:/etc/mysql/my.cnf:ro")]
-)
-def test_a_loss_that_is_not_certain_is_a_warning_in_the_same_words(keys: Keys) -> None:
-    change = Change(keys)
+def test_the_loss_of_data_that_may_not_matter_is_a_warning_in_the_same_words() -> None:
+    change = Change(pinned("grafana/grafana:11"))
     (lost, run), (refused, plan), (failed, survive) = change.run(), change.plan(), change.survive()
 
     assert (lost, refused, failed) == (False, False, False)

@@ -140,11 +140,15 @@ def test_a_harmless_or_advised_change_loses_nothing(old: dict[str, Any], new: di
     assert planned(command, {"app": old}, {"app": new})[1] == {}
 
 
-def test_the_delay_protects_even_a_single_replica(command: Command) -> None:
+@pytest.mark.parametrize("action", ["rollback", "pause"])
+def test_the_delay_protects_a_single_replica_only_with_a_rollback(command: Command, action: str) -> None:
     """Docker also waits after the last step, and watches the new task meanwhile."""
     delay = "deploy.update_config.delay"
 
-    assert planned(command, {"app": having(WEB, {delay: "20s"})}, {"app": WEB}) == (0, {delay: "warning"})
+    web = having(WEB, {"deploy.update_config.failure_action": action})
+    lost = {delay: "warning"} if action == "rollback" else {}
+
+    assert planned(command, {"app": having(web, {delay: "20s"})}, {"app": web}) == (0, lost)
 
 
 def test_only_a_lost_setting_that_causes_downtime_states_it(plan: PlanChange) -> None:

@@ -247,7 +247,7 @@ def test_no_copy_is_advised_where_it_would_not_work(
 ) -> None:
     planned = plan({"db": old}, {"db": old | change})
 
-    assert planned.rules("warning" if advice == "links" else "error") == ["empty-volume"]
+    assert planned.rules() == ["empty-volume"]
     assert advice in planned.text
     assert not any(harmful in planned.text for harmful in ("copy", "move the files", "dump"))
 

@@ -21,12 +21,16 @@ from swarmsim.advice.plan.rollout import Refusal, Rollout
 from swarmsim.advice.plan.running import from_files
 from swarmsim.advice.plan.writers import writer_findings
 from swarmsim.advice.why.diagnosis import Certainty, LiveFinding
+from swarmsim.analysis.checks.harms import Harm, HarmKind
 from swarmsim.analysis.history.writers import TwoWriters
+from swarmsim.analysis.judging.data_harm import Overlap
+from swarmsim.api.findings import Cause
 from swarmsim.api.present import CURRENT, Activity, Failure, FailureKind, ServiceNow, TaskNow
 from swarmsim.api.specs import Mount
 from swarmsim.scenario.compose.loader import load_stack
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.shapes import Shape, ShapeGuess
+from swarmsim.scenario.workload.writers import WriterCause
 from .conftest import POSTGRES, on
 
 Keys = dict[str, Any]
@@ -210,22 +214,29 @@ def test_an_orphan_that_holds_the_port_of_a_refused_service_is_to_be_removed(
 # ---- two writers ----
 
 
-def overlap(second: str) -> Keys:
-    return {"overlaps": (TwoWriters(APP, "site_rows", ("app.1", second), ("m1", "m1"), 0, S, 0),)}
+def overlap(cause: WriterCause) -> Keys:
+    names = ("app.1", "app.2" if cause is WriterCause.REPLICAS else "app.1")
+    evidence = Overlap(TwoWriters(APP, "site_rows", names, ("m1", "m1"), 0, S, 0), cause)
+    return {"harms": (Harm(HarmKind.TWO_WRITERS, APP, "", 0, (Cause.TWO_WRITERS,), evidence=evidence),)}
 
 
 @pytest.mark.parametrize(
     ("old", "new", "rollout", "expected"),
     [
         ({}, NEW_IMAGE, {}, []),
-        ({"deploy": START_FIRST}, NEW_IMAGE, overlap("app.1"), [("error", Basis.SIMULATED, {"order": "stop-first"})]),
+        (
+            {"deploy": START_FIRST},
+            NEW_IMAGE,
+            overlap(WriterCause.START_FIRST),
+            [("error", Basis.SIMULATED, {"order": "stop-first"})],
+        ),
         ({"deploy": START_FIRST}, NEW_IMAGE, {}, [("error", Basis.DOCKER, {"order": "stop-first"})]),
         ({"deploy": START_FIRST}, NEW_IMAGE, BLOCKED, []),
-        ({"deploy": START_FIRST, "x-sim": {"role": "stateless"}}, NEW_IMAGE, overlap("app.1"), []),
-        ({}, on(replicas=2), overlap("app.2"), [("error", Basis.SIMULATED, {"max_replicas_per_node": 1})]),
+        ({"deploy": START_FIRST, "x-sim": {"role": "stateless"}}, NEW_IMAGE, overlap(WriterCause.START_FIRST), []),
+        ({}, on(replicas=2), overlap(WriterCause.REPLICAS), [("error", Basis.SIMULATED, {"max_replicas_per_node": 1})]),
         ({"stop_grace_period": "60s"}, NEW_IMAGE, {}, []),
         ({"stop_grace_period": "61s"}, NEW_IMAGE, {}, [("warning", Basis.NOT_KNOWN, {})]),
-        ({"stop_grace_period": "61s"}, NEW_IMAGE, overlap("app.1"), [("error", Basis.SIMULATED, {})]),
+        ({"stop_grace_period": "61s"}, NEW_IMAGE, overlap(WriterCause.SLOW_STOP), [("error", Basis.SIMULATED, {})]),
     ],
 )
 def test_two_writers_get_the_level_and_the_fix_of_their_cause(

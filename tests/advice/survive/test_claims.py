@@ -7,7 +7,7 @@ import pytest
 
 from swarmsim.advice.findings.finding import Basis
 from swarmsim.advice.survive.trial import ServiceProblem
-from swarmsim.scenario.compose.findings import Cause
+from swarmsim.api.findings import Cause
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind
 from swarmsim.scenario.workload.storage import Worth
 from tests.advice.survive.conftest import SurveyOutput, Survive, on
@@ -69,7 +69,7 @@ def test_a_pass_explains_a_lasting_outage_in_its_table(survive: Survive, options
     out = survive({"web": {}}, f"{ONE_NODE} --failure missing-image {options}")
 
     assert "down forever" in out.text
-    assert (out.code == 0, "can pass" in out.text) == (passes, passes)
+    assert (out.code == 0, "but pass if" in out.text) == (passes, passes)
 
 
 # ---- unrelated services -------------------------------------------------------------------------------------

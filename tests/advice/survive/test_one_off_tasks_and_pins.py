@@ -18,9 +18,9 @@ GIVES_UP = {"restart_policy": {"condition": "on-failure", "max_attempts": 3}}
     [
         ("api-migrate", {"command": "./manage.py migrate"}, ""),
         ("web-schema", {"command": "sh -c 'wait-for db && alembic upgrade head'"}, ""),
-        ("api", {"command": "sh -c './manage.py migrate && ./serve'"}, "warning"),
-        ("mail", {"command": "celery worker -Q migrate"}, "warning"),
-        ("migration-service", {}, "warning"),
+        ("api", {"command": "sh -c './manage.py migrate && ./serve'"}, "error"),
+        ("mail", {"command": "celery worker -Q migrate"}, "error"),
+        ("migration-service", {}, "error"),
         ("api", {"ports": ["80:80"], "command": "./start migrate"}, "error"),
         ("api", {"labels": {"traefik.http.routers.api.rule": "Host(`a`)"}}, "error"),
         ("api", {"x-sim": {"role": "singleton"}}, "error"),
@@ -28,7 +28,7 @@ GIVES_UP = {"restart_policy": {"condition": "on-failure", "max_attempts": 3}}
         ("front", {"image": "nginx:1"}, "error"),
     ],
 )
-def test_a_restart_policy_is_an_error_only_for_a_server(
+def test_a_restart_policy_that_gives_up_is_an_error_except_for_a_one_off_task(
     survive: Survive, name: str, keys: dict[str, Any], level: str
 ) -> None:
     output = survive({name: {"image": "shop:1", "deploy": GIVES_UP, **keys}}, f"{NODES} --failure fail-tasks --all")

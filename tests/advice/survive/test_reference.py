@@ -7,7 +7,7 @@ import swarmsim
 from docs.generate import FOLDER, generate
 from swarmsim.advice.findings import kinds
 from swarmsim.analysis.history.metrics import METRICS
-from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.scenario.survival.failure_cases import KINDS
 from swarmsim.scenario.workload.roles import DESCRIPTIONS
 

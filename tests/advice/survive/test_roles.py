@@ -1,5 +1,6 @@
 """Each service gets a role from the evidence in the file, and only changes that are safe for it are written."""
 
+import json
 import tempfile
 from contextlib import chdir
 from pathlib import Path
@@ -357,12 +358,13 @@ def test_run_fails_for_a_failure_case_if_survive_does(
     code = app.main([*out.repeat_command.split()[1:], "--out", ""])
 
     assert code == out.code == (service is not STATELESS)
-    assert (f"survives {failure}" in capfd.readouterr().out) == bool(code)
+    assert ("without its data" in capfd.readouterr().out) == bool(code)
 
 
-@pytest.mark.parametrize(("image", "fails"), [("postgres:16", True), ("web:1", False)])
-def test_a_live_simulation_judges_its_failure_case(image: str, fails: bool, tmp_path: Path) -> None:
-    (tmp_path / "site.yml").write_text(f"services: {{app: {{image: '{image}'}}}}")
+@pytest.mark.parametrize(("role", "fails"), [("singleton", True), ("stateless", False)])
+def test_a_live_simulation_judges_its_failure_case(role: str, fails: bool, tmp_path: Path) -> None:
+    app = {"image": "web:1", "x-sim": {"role": role}, "deploy": {"update_config": {"order": "start-first"}}}
+    (tmp_path / "site.yml").write_text(json.dumps({"services": {"app": app}}))
     simulation = swarmsim.Simulation(swarmsim.load(tmp_path / "site.yml", managers=1, workers=0, failure="update"))
 
     simulation.advance(600_000_000)

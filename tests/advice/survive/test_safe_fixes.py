@@ -8,7 +8,7 @@ import pytest
 from swarmsim.advice.survive.fixes import Candidate, proposals
 from swarmsim.advice.survive.fixes.room import describe_nodes_needed
 from swarmsim.advice.survive.trial import ServiceProblem
-from swarmsim.scenario.compose.findings import Cause
+from swarmsim.api.findings import Cause
 from swarmsim.scenario.run_spec import RunSpec
 from tests.advice.survive.conftest import STATELESS, Survive, on, write_stack
 

@@ -16,9 +16,9 @@ from swarmsim.advice.survive.runs import judge, run_until_settled, try_all
 from swarmsim.advice.survive.trial import Policy, Trial
 from swarmsim.analysis.history import ServiceOutage
 from swarmsim.analysis.history.downtime import merge_close_outages
+from swarmsim.api.findings import Cause
 from swarmsim.cli import app
 from swarmsim.errors import SwarmsimError
-from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.stack_file import load_stack_file

@@ -6,7 +6,7 @@ import pytest
 
 from swarmsim.advice.findings import kinds
 from swarmsim.advice.survive import sentences
-from swarmsim.scenario.compose.findings import Cause
+from swarmsim.api.findings import Cause
 from swarmsim.scenario.survival.failure_cases import KINDS
 from tests.advice.survive.conftest import Survive, on
 

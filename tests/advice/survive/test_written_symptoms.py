@@ -13,7 +13,7 @@ from swarmsim.advice.survive.remedies import Remedy
 from swarmsim.advice.survive.report import Report
 from swarmsim.advice.survive.sentences import action, outcome, predicate, reasons, sentence
 from swarmsim.advice.survive.trial import Policy, ServiceProblem, Trial
-from swarmsim.scenario.compose.findings import Category, Cause
+from swarmsim.api.findings import Category, Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.workload.shapes import ShapeGuess

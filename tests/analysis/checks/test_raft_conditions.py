@@ -78,12 +78,9 @@ def test_a_pre_vote_that_succeeds_gets_no_row() -> None:
     assert f"{result.history.nodes.leader.now} asks for pre-votes" not in report(result)
 
 
-@pytest.mark.parametrize("expect", [[{"leader": "none"}], []])
-def test_the_waiver_is_named_only_if_the_file_expects_no_leader(expect: list[Data]) -> None:
-    result = swarm([{"at": "5s", "crash": "m1"}], *expect)
-
-    assert result.state == "FAIL"
-    assert ("convergence: waived" in report(result)) is bool(expect)
+@pytest.mark.parametrize(("expect", "state"), [([{"leader": "none"}], "PASS"), ([], "FAIL")])
+def test_a_run_may_end_without_a_leader_only_if_the_file_expects_that(expect: list[Data], state: str) -> None:
+    assert swarm([{"at": "5s", "crash": "m1"}], *expect).state == state
 
 
 def test_a_suspicion_ends_and_so_needs_reached_within() -> None:

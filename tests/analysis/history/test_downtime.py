@@ -126,7 +126,7 @@ def test_start_first_puts_two_writers_on_a_local_volume(order: str, overlaps: in
 
     result = run(service, {"at": "10s", "update": "app", "image": "app:2"})
 
-    assert len(two_writers(result.history, result.scenario.services)) == overlaps
+    assert len(two_writers(result.history, result.container_specs)) == overlaps
     assert (
         sum("two writers on one volume: the old and the new app.1" in line.text for line in full_lines(result))
         == overlaps
@@ -137,7 +137,7 @@ def test_start_first_puts_two_writers_on_a_local_volume(order: str, overlaps: in
 def test_a_partition_puts_two_writers_on_a_shared_volume(volume: str, overlaps: int) -> None:
     result = run({"volumes": [volume]}, {"at": "10s", "partition": "node running app.1", "for": "1m"})
 
-    assert len(two_writers(result.history, result.scenario.services)) == overlaps
+    assert len(two_writers(result.history, result.container_specs)) == overlaps
 
 
 # ---- faults and commands during a start ----------------------------------------------------------------------

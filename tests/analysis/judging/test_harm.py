@@ -161,9 +161,13 @@ def test_a_global_service_needs_no_replica_on_a_node_that_is_down_unless_it_has_
 
 
 @pytest.mark.parametrize("duration", range(58, 66))
-@pytest.mark.parametrize(("exit", "state"), [(0, "PASS"), (1, "FAIL")])
-def test_a_loop_is_judged_by_its_exit_code_and_not_by_the_last_instant(exit: int, state: str, duration: int) -> None:
-    assert run({"web": LOOP | {"x-sim": {"run": "2s", "exit": exit}}}, duration=f"{duration}s").state == state
+@pytest.mark.parametrize(("image", "exit", "state"), [("a:1", 0, "PASS"), ("a:1", 1, "FAIL"), ("nginx:1", 0, "FAIL")])
+def test_a_loop_is_judged_by_its_exit_code_and_not_by_the_last_instant(
+    image: str, exit: int, state: str, duration: int
+) -> None:
+    web = {"image": image, "x-sim": {"run": "2s", "exit": exit}}
+
+    assert run({"web": web}, duration=f"{duration}s").state == state
 
 
 @pytest.mark.parametrize(("run_time", "state"), [("5m", "UNKNOWN"), ("11m", "PASS")])
@@ -218,13 +222,13 @@ def test_latest_is_the_newest_version_unless_the_file_pins_the_image(is_pinned: 
     assert harm_of(result) == ([] if is_pinned else [("no-start", "db")])
 
 
-def test_a_stale_writer_behind_a_partition_is_no_harm() -> None:
+def test_a_stale_writer_behind_a_partition_is_harm() -> None:
     nfs = {"driver_opts": {"type": "nfs", "device": ":/export", "o": "addr=10.0.0.9"}}
 
     result = run({"db": DB}, {"at": "10s", "partition": "w1", "for": "40s"}, volumes={"data": nfs})
 
-    assert [overlap.names for overlap in two_writers(result.history, result.scenario.services)] == [("db.1", "db.1")]
-    assert harm_of(result) == []
+    assert [overlap.names for overlap in two_writers(result.history, result.container_specs)] == [("db.1", "db.1")]
+    assert harm_of(result) == [("two-writers", "db")]
 
 
 @pytest.mark.parametrize("replicas", [1, 2])
@@ -236,7 +240,6 @@ def test_a_database_is_split_by_a_second_replica_and_not_by_an_earlier_duplicate
     assert (("split-data", "db") in harm_of(result)) == (replicas == 2)
 
 
-@pytest.mark.xfail(reason="a false PASS: the role is read from the file, and not from the stored spec")
 def test_a_service_that_an_update_turns_into_a_database_is_split_by_a_second_replica() -> None:
     update = {"at": "10s", "update": "app", "image": "postgres:16"}
 

@@ -92,12 +92,11 @@ def test_the_answer_is_the_first_failure_and_counts_the_others() -> None:
 
 
 @pytest.mark.parametrize("answer", ["word " * 80, "x" * 400, "a clause, " * 40, "two\nlines " * 40])
-def test_an_answer_that_cannot_fit_keeps_what_was_seen(answer: str) -> None:
+def test_an_answer_that_cannot_fit_keeps_all_its_words(answer: str) -> None:
     line = Conclusion(f"{answer} but it had 1", more=2).line("FAIL: ", "with 2 warnings", code=1)
 
-    assert len(line) < 200
     assert line.splitlines() == [line]
-    assert line.endswith("but it had 1, and 2 more failures · with 2 warnings · exit 1")
+    assert line.replace("\\n", " ").split() == f"FAIL: {answer} but it had 1, and 2 more failures · exit 1".split()
 
 
 def test_a_check_that_only_points_to_a_failure_has_no_block_but_stays_in_the_json() -> None:
@@ -124,12 +123,12 @@ def test_the_answer_names_a_refused_command_with_its_target() -> None:
     assert "`activate w1` was refused" in conclude(result).answer
 
 
-def test_a_raft_only_cluster_gets_the_waiver_instead_of_advice_about_docker() -> None:
+def test_a_raft_only_cluster_gets_the_expectation_instead_of_advice_about_docker() -> None:
     keys = {"cluster": {"managers": 3, "only": "raft"}, "timeline": [{"at": "5s", "crash": ["m2", "m3"]}]}
 
     text = " ".join(lines_of(swarmsim.run(swarmsim.Scenario(**keys))))
 
-    assert "{convergence: waived}" in text
+    assert "{leader: none}" in text
     assert "docker" not in text.lower()
     assert "limitation" not in text
 
@@ -198,7 +197,6 @@ def test_the_least_impact_gives_way_first_and_the_reason_before_an_outage() -> N
         "it failed: a long reason · no leader · db was down",
         "it failed · no leader · db was down, and more",
         "it failed · no leader · db was down",
-        "it failed · no leader",
     ]
 
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.analysis.report.lost_data import find_missing_data
+from swarmsim.analysis.data.lost_data import find_missing_data
 from swarmsim.analysis.report.page import full_lines
 
 DATA = "/var/lib/mysql"

@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.data.lost_data import find_missing_data
 from swarmsim.analysis.history import View
 from swarmsim.analysis.history.replication import CatchUp
-from swarmsim.analysis.report.lost_data import find_missing_data
 from swarmsim.analysis.report.page import report_lines
 from swarmsim.analysis.report.timeline.lines import NoteGroup
 from swarmsim.analysis.report.timeline.notes import AvailabilityChanged, MissedDeadline, NotFired

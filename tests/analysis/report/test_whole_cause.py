@@ -106,10 +106,10 @@ def test_steady_waits_for_a_container_with_a_run_time() -> None:
     assert not run(services, [], expect | {"from": "1s"}).passed
 
 
-def test_the_waiver_is_suggested_only_if_the_scenario_expects_the_last_state() -> None:
+def test_the_waiver_is_suggested_only_if_the_scenario_allows_the_last_state() -> None:
     services = {"web": replicas(3, placement={"max_replicas_per_node": 1})}
 
-    assert "{convergence: waived}" in block(run(services, [CRASH], {"service": "web", "pending": 1}))
+    assert "{convergence: waived}" in block(run(services, [CRASH], {"service": "web", "running": "2.."}))
     assert "waived" not in block(run(services, [CRASH]))
 
 

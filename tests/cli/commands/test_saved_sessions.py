@@ -84,7 +84,8 @@ def test_a_session_of_an_earlier_release_has_its_recorded_result(file: Path) -> 
 
     failing = FAILING.get(file.stem.partition("-")[2], [])
     assert failed(result) == failing
-    assert result.state == ("FAIL" if failing else "PASS")
+    is_untested = file.stem == "0.5.0-saved-test"  # it expects a recovery of a service that no entry affects
+    assert result.state == ("FAIL" if failing else "UNKNOWN" if is_untested else "PASS")
 
 
 # ---- versions and IDs ----

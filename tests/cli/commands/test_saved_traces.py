@@ -67,7 +67,8 @@ def test_every_field_of_a_verdict_is_saved_and_read_back() -> None:
 
     read = saved_result(read_trace(trace_lines(result), "t.jsonl")).verdicts
 
-    assert set(verdict_to_json(read[0])) == {field.name for field in fields(Verdict)} | {"summary", "remarks"}
+    saved = {field.name for field in fields(Verdict)} - {"expectation"}  # that one is only needed for judging
+    assert set(verdict_to_json(read[0])) == saved | {"summary", "remarks"}
     assert list(map(verdict_to_json, read)) == list(map(verdict_to_json, result.verdicts))
 
 

@@ -59,13 +59,16 @@ def web(**keys: Any) -> Case:
 
 
 TWICE = {"at": "10s", "every": "40s", "times": 2}
+SCALES = [("kill", 3), ("kill-2", 4)]
 CASES = {
     "scenario": timeline({"at": "10s", "partition": ["m1", ["w1", "w2"]], "for": "2s"}),
     "memory": web(deploy={"resources": {"limits": {"memory": "900G"}}}),
     "fault": timeline({"at": "10s", "heal": "all"}),
     "x-sim": web(**{"x-sim": {"stop": "3s"}}),
     "name": Case({"x-sim": {"start": "1s"}}),
-    "repeated": timeline({**TWICE, "kill": "web.1"}, {"at": "kill + 20s", "scale": "web", "replicas": 3}),
+    "repeated": timeline(
+        {**TWICE, "kill": "web.1"}, *({"at": f"{at} + 2s", "scale": "web", "replicas": n} for at, n in SCALES)
+    ),
     "rollout": timeline({**TWICE, "update": "web", "image": "web:2"}),
     "no-wait": timeline(
         {"at": "10s", "drain": "w1"}, {"at": "drain", "when": {"service": "web", "running": 2}, "kill": "web.1"}

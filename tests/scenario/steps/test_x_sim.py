@@ -42,6 +42,7 @@ def inherited(result: swarmsim.Result) -> list[str]:
 
 #: For each setting: a value, and the one that takes it back.
 TAKEN_BACK: dict[str, tuple[Any, Any]] = {
+    "accept": ("outage", []),
     "pull": ("3s", "2s"),
     "start": ("3s", "100ms..2s"),
     "stop": ("never", "100ms..900ms"),
@@ -69,7 +70,8 @@ TAKEN_BACK: dict[str, tuple[Any, Any]] = {
 
 @pytest.mark.parametrize("is_in_file", [False, True])
 def test_every_setting_can_be_taken_back_for_good(is_in_file: bool) -> None:
-    given, back = ({"x-sim": {key: TAKEN_BACK[key][i] for key in SETTINGS}} for i in (0, 1))
+    keys = SETTINGS.keys() - {"role"}  # a role can only be replaced by another
+    given, back = ({"x-sim": {key: TAKEN_BACK[key][i] for key in sorted(keys)}} for i in (0, 1))
 
     result = released(back, {}, **given) if is_in_file else released(given, back, {})
 

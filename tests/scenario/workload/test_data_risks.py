@@ -1,7 +1,5 @@
 """Each change of a service's mounts has a kind of risk, and a basis that says whether it is certain."""
 
-from dataclasses import replace
-
 import pytest
 
 from swarmsim.scenario.workload.data_risks import data_risks
@@ -92,12 +90,14 @@ def test_the_risks_of_other_nodes(old: set[str], new: set[str], expected: list[s
     assert [f"{risk.kind} {risk.basis}" for risk in risks] == expected
 
 
-def test_a_doubt_names_the_rule_that_the_command_accepts() -> None:
+def test_a_doubt_about_the_data_folder_names_the_key_that_settles_it() -> None:
     new = layout(service("postgres:16", "rows:/pg", "/srv/pg.conf:/etc/pg.conf:ro"))
+    settled = layout(service("postgres:16", "rows:/pg", "/srv/pg.conf:/etc/pg.conf:ro") | {"x-sim": {"data": "/pg"}})
 
-    for rule in ("empty-volume", "data-moved"):
-        (risk,) = data_risks(layout(POSTGRES), replace(new, rule=rule))
-        assert f"accept: {rule}" in risk.doubt
+    (risk,) = data_risks(layout(POSTGRES), new)
+
+    assert "x-sim: {data: PATH}" in risk.doubt
+    assert data_risks(layout(POSTGRES), settled) == []
 
 
 @pytest.mark.parametrize(

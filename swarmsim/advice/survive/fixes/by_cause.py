@@ -4,8 +4,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from swarmsim.advice.findings.excerpts import as_mapping
+from swarmsim.api.findings import Cause
 from swarmsim.scenario.compose import origin
-from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.roles import roles
 from ..trial import ServiceProblem

@@ -7,8 +7,8 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
+from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.api.values import format_duration
-from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.workload.data_layout import data_layout
 from swarmsim.scenario.workload.data_risks import RiskKind, advice, advice_for_replicas, as_shared
 from swarmsim.scenario.workload.facts import SAFE_GRACE, ServiceFacts
@@ -90,6 +90,9 @@ def _stop_within_the_wait(fixer: ServiceFixer) -> Iterator[Candidate]:
 def two_writers(fixer: ServiceFixer) -> Iterator[Candidate]:
     if fixer.problem.subject == "slow-stop":
         yield from _stop_within_the_wait(fixer)
+        return
+    if fixer.problem.subject == "services":
+        yield fixer.advice("give each service a volume of its own", "volumes")
         return
     if fixer.problem.subject == "replicas" and fixer.role.is_single_database:
         yield fixer.advice(_ONE_REPLICA, "deploy.replicas")

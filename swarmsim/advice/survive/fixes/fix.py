@@ -3,8 +3,8 @@
 from dataclasses import dataclass, replace
 
 from swarmsim.advice.findings.finding import Cost, Setting
+from swarmsim.api.findings import Cause
 from swarmsim.scenario.compose import origin
-from swarmsim.scenario.compose.findings import Cause
 from ..experiment import FixExperiment
 
 #: The keys that change neither the tasks of a service nor their number.

@@ -9,10 +9,10 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
+from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.api.specs import RestartCondition, UpdateOrder
 from swarmsim.machine import SECOND
 from swarmsim.scenario.compose import origin
-from swarmsim.scenario.compose.findings import Cause, WorkloadRole
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.entry_points import routes_of
 from swarmsim.scenario.workload.facts import LONG_DELAY, ServiceFacts

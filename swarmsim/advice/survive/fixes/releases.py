@@ -7,9 +7,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
+from swarmsim.api.findings import Cause
 from swarmsim.api.specs import FailureAction, RestartCondition, UpdateOrder
 from swarmsim.machine import SECOND
-from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.survival.failure_cases import LATE_CRASH_SECONDS
 from .fix import Candidate, as_manual
 from .fixer import ServiceFixer

@@ -6,7 +6,7 @@ A function that is named after a `Cause` yields the fixes for that cause, in the
 from collections.abc import Iterator
 from dataclasses import replace
 
-from swarmsim.scenario.compose.findings import Cause, WorkloadRole
+from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.scenario.workload.data_risks import advice_for_replicas
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.flaws import PORT_ADVICE

@@ -7,10 +7,10 @@ import math
 from collections.abc import Iterator
 
 from swarmsim.api.behaviour import NEVER
+from swarmsim.api.findings import Cause
 from swarmsim.api.health import DEFAULT_TIMEOUT
 from swarmsim.api.specs import RestartCondition
 from swarmsim.machine import SECOND
-from swarmsim.scenario.compose.findings import Cause
 from swarmsim.scenario.workload.facts import SAFE_GRACE
 from ..experiment import FixExperiment
 from .fix import Candidate, as_manual

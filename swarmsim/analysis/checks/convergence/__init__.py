@@ -4,6 +4,7 @@
     watch                      follows the events, and knows whether the swarm has converged now
     slot_rules                 decides whether one slot or one service matches its spec
     releases                   finds paused updates whose new containers crash
+    expected                   decides whether the file expects the state that does not converge
     slots, roles, leadership   the state that the watch tracks
     problems, verdict_texts    the wording of what is wrong with that state, and of the verdict
     bound, limits              the time allowed for convergence

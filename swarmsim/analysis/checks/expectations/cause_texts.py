@@ -90,7 +90,7 @@ def because_of(entries: Sequence[TimelineAction], in_full: bool = False) -> str:
 def describe_loss(causes: OutageCauses, in_full: bool = False, names_starts: bool = False) -> str:
     """Return a text such as "web.1 was lost at 14.1 s, because of `crash w1`".
 
-    With `names_starts`, an interrupted start is not called a loss.
+    With `names_starts`, an interrupted start is not called a loss. Nor ever is a task that got no node or address.
     """
     assert causes.loss is not None, "no replica was lost"
     names, time = join_and(causes.replicas), format_seconds(causes.loss.at)
@@ -98,7 +98,7 @@ def describe_loss(causes: OutageCauses, in_full: bool = False, names_starts: boo
     if isinstance(event, StateRestored):
         return f"{names} lacked replicas from the start"
     if isinstance(event, TaskNotPlaced | TaskNotAllocated):  # such a replica counts as missing only a little later
-        time = format_seconds(causes.loss.event.at)
+        time, names_starts = format_seconds(causes.loss.event.at), True
     if causes.healthy_node:
         after = f" after {describe_entries(causes.taken_by, in_full)}" if causes.taken_by else ""
         reason = f", because {causes.healthy_node} registered too late with the new leader{after}, and was marked Down"

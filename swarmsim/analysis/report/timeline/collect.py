@@ -19,7 +19,7 @@ from swarmsim.api.states import NodeState, TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.trace import events as ev
 from swarmsim.trace.recorder import Recorded
-from ..lost_data import MissingData
+from ...data.lost_data import MissingData
 from ..sentences import SENTENCES, predicate
 from . import notes as kinds
 from . import text_applications

@@ -12,8 +12,8 @@ from swarmsim.api.values import UNITS, Micros
 from swarmsim.terminal import Line
 from swarmsim.text import format_timestamp, wrap
 from swarmsim.trace.events import HostsReady, RunEnded, SteadyReached, SwarmReady
+from ...data.lost_data import MissingData
 from ..columns import DOTTED_LINE, UNKNOWN, NodeGrid, fill_lines, page_width
-from ..lost_data import MissingData
 from .folding import describe_fold, shown_rows
 from .lines import NoteGroup
 from .wording import format_group, group_actor, timeline_rows

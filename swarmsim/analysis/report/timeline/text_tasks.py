@@ -17,7 +17,7 @@ from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import Micros
 from swarmsim.text import count_of, format_exact, format_seconds, join_and, join_commas, natural_key, with_short_digests
 from swarmsim.trace.events import RestartScheduled, TaskNotPlaced, TaskPlaced
-from ..lost_data import MissingData
+from ...data.lost_data import MissingData
 from ..phrases import ONE_MINUTE_LIMIT, for_count
 from ..sentences import describe_all
 from .lines import Detail, NoteGroup, sentence, task_count, task_names, times_suffix

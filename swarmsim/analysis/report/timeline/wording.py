@@ -16,7 +16,7 @@ from swarmsim.analysis.history.logs import CommittedEntry, LogOverwrite
 from swarmsim.api.values import UNITS
 from swarmsim.text import format_seconds, format_timestamp, join_commas
 from swarmsim.trace import events as ev
-from ..lost_data import MissingData
+from ...data.lost_data import MissingData
 from ..sentences import actor
 from . import notes, text_applications, text_cluster, text_raft, text_run, text_services, text_tasks
 from .collect import collect_notes, counted_notes, verdict_notes

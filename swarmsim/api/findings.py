@@ -1,8 +1,9 @@
-"""Lists the causes of the weaknesses that `swarmsim survive` finds, and the roles that it distinguishes in services.
+"""Lists the causes of harm and of the findings of `survive`, and the roles that a service can have.
 
-A stack file names them in `x-sim`: `accept` tolerates findings, and `role` declares a service's role.
+A service names them in `x-sim`: `accept` tolerates findings, and `role` declares a service's role.
 """
 
+from collections.abc import Container
 from enum import StrEnum
 from typing import Any
 
@@ -35,6 +36,9 @@ class Cause(StrEnum):
         cause = str.__new__(cls, key)
         cause._value_, cause.category, cause.summary = key, category, summary
         return cause
+
+    def is_among(self, accepted: Container[str]) -> bool:
+        return self in accepted or self.category in accepted
 
     ALREADY_BROKEN = "already-broken", Category.OUTAGE, "lacks replicas before any failure"
     NO_ADDRESS = "no-address", Category.OUTAGE, "the network runs out of addresses"
@@ -96,7 +100,3 @@ def read_role(value: Any) -> WorkloadRole:
     if value not in list(WorkloadRole):
         raise ValueError(f"{describe_value(value)} is not a role; write one of {', '.join(WorkloadRole)}")
     return WorkloadRole(value)
-
-
-#: The keys of `x-sim` that only `survive` reads.
-SURVIVE_KEY_PARSERS = {"accept": read_accepted, "role": read_role}
