@@ -126,6 +126,13 @@ task then waits for the restart delay, which it otherwise skips. Three quarters 
   exception is `after-deadline`: a fault that begins after the deadline cannot explain the FAIL, and need not be named.
 - `reachability` is what the leader's API answers.
 - No design meets a target of `sweep` while `survive` has an error about its data.
+- With the same nodes and seed, `plan NEW --from OLD` finds the harm that `run OLD --deploy NEW` adds to that of `OLD`.
+- `survive --failure F` and `run --failure F` find the same harm, and have the same verdict, apart from
+  [an outage that would end with its fault](../survive.md#errors-and-warnings).
+- A service comes to the same harm whether a file, `Cluster.create` or the docker CLI created it.
+
+One run cannot show where Docker might put a task. So if nothing keeps a service on the node of its data, `plan` and
+`survive` also fail for an update that only may move it, and `plan` assumes that a new pin names the node with the data.
 
 ## 12. A second judge gives the same verdicts
 
