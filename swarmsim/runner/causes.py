@@ -37,6 +37,8 @@ MAX_EVENTS = 260_000
 MAX_EVENTS_OF_WHY = 40 * MAX_EVENTS
 #: A cause is tested with this many failing seeds, which are the run's own and some of the next `SEEDS_TRIED`.
 SEEDS_WANTED, SEEDS_TRIED = 3, 10
+#: If the verdict passes with one of those seeds, a removal is more likely to help by luck.
+SEEDS_WANTED_IF_FLAKY = 5
 #: Up to this many entries, all their sets are tried. With more, the search removes all, and puts back what it can.
 MAX_FOR_ALL_SETS = 4
 #: A short repetition lasts this much longer than twice the time after which the run's own failures were certain.
@@ -213,7 +215,7 @@ class CauseSearch:
                 failing.append(whole)
             elif passing is None and whole.state_of(name) is PASS:
                 passing = whole
-            if len(failing) == SEEDS_WANTED:
+            if len(failing) == (SEEDS_WANTED if passing is None else SEEDS_WANTED_IF_FLAKY):
                 break
         return failing, passing
 
