@@ -23,6 +23,7 @@ pytestmark = pytest.mark.usefixtures("in_process", "without_fixes")
 
 Keys = dict[str, Any]
 CASES = range(300)
+RENAMED_WITH_A_GUESSED_ROLE = 94
 OPTIONS = "--stack s --managers 1 --workers 2 --json report.json"
 VOLUMES = {"one": {}, "two": {}, "nfs": {"driver_opts": {"type": "nfs", "o": "addr=10.0.0.9", "device": ":/rows"}}}
 #: An image, its data folder, its next major version, and further keys.
@@ -87,7 +88,7 @@ def harm_in(run: Keys) -> set[str]:
     return {finding["kind"] for finding in run["findings"]} & {kind.value for kind in HarmKind}
 
 
-@pytest.mark.parametrize("seed", nightly.first(12, CASES))
+@pytest.mark.parametrize("seed", [RENAMED_WITH_A_GUESSED_ROLE, *nightly.first(12, CASES)])
 def test_a_plan_has_the_harm_of_its_deploy(seed: int, command: Command) -> None:
     rng = Random(seed)
     while True:  # so that all harm is that of the deploy

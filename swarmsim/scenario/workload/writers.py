@@ -51,7 +51,8 @@ class WriterRisk(NamedTuple):
             return True
         facts, own = self.facts, data_mounts(self.facts.container)
         others = (spec.task.container for name, spec in facts.scenario.services.items() if name != facts.name)
-        if facts.size > 1 or any(share_files(own, data_mounts(other)) for other in others):
+        is_shared = any(share_files(own, data_mounts(other)) for other in others)
+        if facts.size > 1 or (is_shared and self.cause is not WriterCause.SECOND_SERVICE):
             return False
         return any(folder.worth is Worth.IMPORTANT for folder in data_layout(facts.scenario, facts.name).folders)
 
