@@ -27,6 +27,8 @@ def test_the_python_tools_see_the_lost_data() -> None:
 
 
 def test_a_grid_can_vary_the_entries_of_a_failure() -> None:
+    Path("db.yml").write_text("services: {web: {image: 'web:1'}}")
+
     grid = swarmsim.run_grid(swarmsim.load("db.yml", failure="off:w1"), {"timeline.0.for": ["1s"]}, [1], jobs=1)
 
     assert [run["state"] for run in grid.runs()] == ["PASS"]

@@ -46,7 +46,8 @@ def parse_files(value: Any) -> list[str]:
     names = value if isinstance(value, list | tuple) else [value]
     if not names or not all(isinstance(file, str) and file for file in names):
         forms = "shop.yml, or [shop.yml, shop.override.yml]"
-        raise ValueError(f"{describe_value(value)} is not a valid stack file name; write {forms}")
+        problem = "the value is missing" if value is None else f"{describe_value(value)} is not a valid stack file name"
+        raise ValueError(f"{problem}; write {forms}")
     return list(names)
 
 
