@@ -54,6 +54,7 @@ def crash_points(
     max_points = read_count(max_points, "max_points", least=1)
     jobs = None if jobs is None else read_count(jobs, "jobs")
     result = run(scenario, seed, components=components, gossip=False, strict=strict)
+    result = result.as_if_tested()  # the crash points will test its expectations
     report = CrashPoints(result.scenario.file, result.seed, result.is_strict)
     if result.scenario.crash_point is not None:
         raise SwarmsimError("the scenario has a crash point already; use swarmsim.run for it")
@@ -90,7 +91,7 @@ def try_points(
         report.give_up("UNKNOWN", f"there is no crash point, because {target.why_no_point(reference)}")
         return
     # A component that never rests leaves convergence undecided at any end. The points then have a caveat.
-    if any(not v.passed and (v.name, v.state) != (Convergence.name, UNKNOWN) for v in reference.verdicts):
+    if any(not v.passed and (v.name, v.state) != (Convergence.name, UNKNOWN) for v in reference.decided):
         report.give_up("UNKNOWN", f"the undisturbed run does not pass if it lasts longer: {_main_failure(reference)}")
         return
     logic = _names_of_logic(reference)
