@@ -98,6 +98,8 @@ def test_weakening_one_setting_is_named_and_strengthening_it_is_not(key: str, co
         st.lists(st.sampled_from(range(len(VALUES[key]))), min_size=2, max_size=2, unique=True).map(sorted),
     )
     def law(others: dict[str, Any], places: list[int]) -> None:
+        if key == "deploy.update_config.monitor":  # it has no effect if a failed update continues
+            others = others | {"deploy.update_config.failure_action": "rollback"}
         base = having(DB if key == CONSTRAINTS else HARDENED, others | ({ORDER: None} if key == CONSTRAINTS else {}))
         strong, weak = ({"app": having(base, {key: VALUES[key][place]})} for place in places)
 

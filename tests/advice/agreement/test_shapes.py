@@ -257,14 +257,14 @@ def test_what_happens_only_with_one_manager_is_named_but_does_not_fail(plan: Pla
         assert "error[update-stuck]" in out.text.partition(f"If you have {FOUR}:")[2]
 
 
-def test_a_warning_that_is_an_error_on_other_nodes_is_not_repeated(survive: Survive) -> None:
+def test_a_finding_on_both_shapes_is_not_repeated(survive: Survive) -> None:
     out = survive(
         {"web": {"ports": ["80:80"], "deploy": {"restart_policy": {"max_attempts": 3}}}}, "--failure fail-tasks"
     )
 
-    assert out.findings["restart-policy", "web"]["tried_on"] == {"one node": "warning", SIX: "error"}
+    assert out.findings["restart-policy", "web"]["tried_on"] == {"one node": "error", SIX: "error"}
     assert out.text.count("does not come back") == 1
-    assert out.data["state"] == "UNKNOWN"
+    assert out.data["state"] == "FAIL"
 
 
 # ---- baselines ----------------------------------------------------------------------------------------------

@@ -92,10 +92,10 @@ def test_a_limit_applies_to_the_five_attempts(survive: Survive) -> None:
     ],
     ids=["pinned", "global", "two replicas"],
 )
-def test_giving_up_only_warns_without_another_node_or_with_another_replica(survive: Survive, services: Any) -> None:
+def test_giving_up_fails_also_without_another_node_or_with_another_replica(survive: Survive, services: Any) -> None:
     out = survive(services, BROKEN)
 
-    assert (out.code, list(out.findings)) == (0, [GIVES_UP])
+    assert (out.code, list(out.findings)) == (1, [GIVES_UP])
     assert out.findings[GIVES_UP]["fixes"][0]["removes"]
 
 
@@ -104,7 +104,7 @@ def test_a_cluster_loses_only_one_member(survive: Survive) -> None:
 
     out = survive({f"n{n}": member for n in (1, 2, 3)}, BROKEN)
 
-    assert (out.code, list(out.findings)) == (0, [("restart-policy", "n1")])
+    assert (out.code, list(out.findings)) == (1, [("restart-policy", "n1")])
 
 
 def test_a_service_that_exits_with_its_database_is_still_judged(survive: Survive) -> None:

@@ -1,6 +1,7 @@
 """The last line of a report has the answer and the impact, and each verdict appears once above it."""
 
 import json
+import re
 from pathlib import Path
 from typing import Any
 
@@ -293,19 +294,23 @@ def scenarios(draw: st.DrawFn, is_long: bool) -> Keys:
     return keys_of(services, *timeline, expect=expect) | ({"duration": "365d"} if is_long else {})
 
 
+MINOR_FACT = r"· (\S+ (was at|lacked replicas) |with \d+ (warning|caveat))"
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("is_long", [False, True])
-def test_no_last_line_reaches_200_characters_or_loses_words(is_long: bool, command: Command) -> None:
+def test_only_lasting_harm_and_outages_make_a_last_line_reach_200_characters(is_long: bool, command: Command) -> None:
     @settings(max_examples=size(6, 100), derandomize=True, deadline=None, phases=[Phase.generate])
     @given(scenarios(is_long))
     def check(keys: Keys) -> None:
         Path("generated.yaml").write_text(json.dumps(keys), encoding="utf-8")
         of_run = lines_of(swarmsim.run("generated.yaml"))[-1]
 
-        assert len(of_run) < 200
+        assert len(of_run) < 200 or not re.search(MINOR_FACT, of_run)
         assert "…" not in of_run
         if not is_long:  # `test` repeats a failed run many times to find its cause
-            assert len(command("test generated.yaml --seeds 1 --jobs 1").out.splitlines()[-1]) < 200
+            of_test = command("test generated.yaml --seeds 1 --jobs 1").out.splitlines()[-1]
+            assert len(of_test) < 200 or not re.search(MINOR_FACT, of_test)
 
     check()
 

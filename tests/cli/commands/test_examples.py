@@ -100,11 +100,12 @@ def test_a_missing_path_of_an_example_gets_a_hint(command: str, hint: str, capsy
 
 @pytest.mark.slow
 def test_the_report_on_the_voting_app_is_short_and_says_what_pass_means(capsys: pytest.CaptureFixture[str]) -> None:
-    assert app.main(["survive", "voting-app", "--stand-in", "--seeds", "1", "--jobs", "1"]) == 0
+    accept = "--set=services.worker.x-sim.accept=restart-policy"  # its `max_attempts` can be used up
+    assert app.main(["survive", "voting-app", "--stand-in", accept, "--seeds", "1", "--jobs", "1"]) == 0
 
     lines = capsys.readouterr().out.splitlines()
     assert len(lines) <= 60
-    assert sum(line.startswith("warning[") for line in lines) == 3
+    assert sum(line.startswith("warning[") for line in lines) == 2
     assert lines[-2].startswith("A PASS means")
 
 
