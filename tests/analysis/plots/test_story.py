@@ -225,6 +225,9 @@ def last_drawn_change(figure: Figure, end: float) -> float:
     return latest
 
 
+WITH_LASTING_HARM = 20826016
+
+
 def check_figure(result: swarmsim.Result) -> None:
     figure, end = result.plot(), result.ended_at / 1e6
     boxes, found = texts(figure), time_panels(figure)
@@ -235,6 +238,7 @@ def check_figure(result: swarmsim.Result) -> None:
     for state, label in (("FAIL", "failed"), ("UNKNOWN", "undecided")):
         failed = [v for v in result.verdicts if v.state == state]
         ends = [v.violations[0].at if (v.name, state) == ("timeline", "FAIL") else v.certain_at for v in failed]
+        ends = [v.at if at is None else at for v, at in zip(failed, ends, strict=True)]  # when lasting harm began
         named = [end if at is None else at / 1e6 for at in ends]
         assert not named or sorted(marks(figure, label, end)) == pytest.approx(sorted(named), abs=0.01)
     for title, axes in found.items():
@@ -256,7 +260,7 @@ def test_the_figure_of_a_shipped_scenario_is_complete_and_legible(path: Path) ->
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", nightly.first(8, runbooks.seeds(100)))
+@pytest.mark.parametrize("seed", [WITH_LASTING_HARM, *nightly.first(8, runbooks.seeds(100))])
 def test_the_figure_of_a_generated_scenario_is_complete_and_legible(seed: int) -> None:
     rng = Random(seed)
     data = runbooks.scenario(rng)
