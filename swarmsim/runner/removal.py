@@ -39,7 +39,7 @@ def premises(scenario: Scenario, e: Expectation) -> set[int]:
             positions.add(pending[-1])
     for entry in scenario.timeline:
         creates_subject = entry.verb == "create" and entry.targets.get("create") == e.target
-        updates_subject = e.property == "update" and _may_update(entry, e.target)
+        updates_subject = e.property == "update" and e.value != "none" and _may_update(entry, e.target)
         if creates_subject or updates_subject or (entry.verb == "request" and e.property == "lost"):
             positions.add(entry.index)
     return positions

@@ -19,6 +19,7 @@ from .failures import RECIPES, failing_scenario, verbs_of
 from .runbooks import Data
 
 CASES = runbooks.seeds(300)
+EXPECTS_NO_UPDATE = 20826016
 #: With this size, the cases in CI include `after`, `when`, `recover` and a runbook.
 SAMPLE_SIZE = 7
 #: The limit of 98% needs all the cases in every run, and the other tests share its runs.
@@ -183,7 +184,7 @@ def case_of(number: int) -> Case:
     return next(case for case in cases if number // len(RECIPES) % 4 == 0 or not case.breaks_twice())
 
 
-@pytest.mark.parametrize("number", NUMBERS)
+@pytest.mark.parametrize("number", [EXPECTS_NO_UPDATE, *NUMBERS])
 def test_every_sole_culprit_is_named(number: int) -> None:
     case = case_of(number)
 
