@@ -79,7 +79,16 @@ def is_due_to_late_effect(e: BoundExpectation, verdict: Verdict, result: swarmsi
     return bool(parts) and all(any(has_late_effect(part, each) for each in histories(part.after)) for part in parts)
 
 
-@pytest.mark.parametrize("seed", nightly.first(5, runbooks.seeds(1000)))
+KNOWN_FAULT = pytest.param(
+    20826017,
+    marks=[
+        pytest.mark.nightly,
+        pytest.mark.xfail(strict=True, reason="a longer `within` on gossip fails, although a shorter one holds"),
+    ],
+)
+
+
+@pytest.mark.parametrize("seed", [*nightly.first(5, runbooks.seeds(1000)), KNOWN_FAULT])
 def test_a_looser_expectation_passes_if_a_tighter_one_does(seed: int) -> None:
     rng = Random(seed)
     data = runbooks.scenario(rng)

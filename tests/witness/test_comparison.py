@@ -32,8 +32,17 @@ def answers_of(seed: int) -> list[Answer]:
     return answers(seed)
 
 
+KNOWN_FAULT = pytest.param(
+    20826026,
+    marks=[
+        pytest.mark.nightly,
+        pytest.mark.xfail(strict=True, reason="a crash loop leaves `reachable_within` UNKNOWN; the witness passes it"),
+    ],
+)
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", nightly.first(SAMPLE_SIZE, MORE_SEEDS))
+@pytest.mark.parametrize("seed", [*nightly.first(SAMPLE_SIZE, MORE_SEEDS), KNOWN_FAULT])
 def test_both_judges_agree_on_generated_scenarios(seed: int) -> None:
     assert disagreements(seed, answers_of(seed)) == []
 
