@@ -19,6 +19,9 @@ from .records import dataclass
 from .states import Availability, Membership, NodeRole
 from .values import Micros
 
+#: The label that names the stack to which an object belongs (cli/compose/convert).
+NAMESPACE_LABEL = "com.docker.stack.namespace"
+
 #: api/defaults/service.go `Service.Task.Restart`.
 DEFAULT_RESTART_DELAY: Micros = 5_000_000
 #: api/defaults/service.go `Service.Update`, `Service.Rollback`.
@@ -232,11 +235,15 @@ class Mount(Spec):
         """The host path that a volume binds, or the export that it mounts. An NFS device is `HOST:/export`."""
         return str(dict(self.options.get("driver_opts") or {}).get("device", "")).rpartition(":")[2]
 
+    @property
+    def short_source(self) -> str:
+        """The source without the prefix of the stack that created the volume."""
+        stack = dict(self.options.get("labels") or {}).get(NAMESPACE_LABEL)
+        return self.source.removeprefix(f"{stack}_")
+
     def is_among(self, places: Collection[str]) -> bool:
         """Return whether one of these is its volume's name, with or without the stack's, or has its path or device."""
-        stack = dict(self.options.get("labels") or {}).get("com.docker.stack.namespace")
-        names = (self.source, self.source.removeprefix(f"{stack}_"), self.device)
-        return any(is_within(name, places) for name in names if name)
+        return any(is_within(name, places) for name in (self.source, self.short_source, self.device) if name)
 
     @property
     def is_in_memory(self) -> bool:

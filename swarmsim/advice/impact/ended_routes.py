@@ -8,8 +8,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from swarmsim.api.specs import Replicated, ServiceSpec
-from swarmsim.scenario.compose.convert import NAMESPACE_LABEL
+from swarmsim.api.specs import NAMESPACE_LABEL, Replicated, ServiceSpec
 from swarmsim.scenario.steps.proxy import traefik_options
 from swarmsim.scenario.workload.entry_points import addresses_in, proxies_for, rules_in, settings_of
 from swarmsim.scenario.workload.unrouted import traefiks_for

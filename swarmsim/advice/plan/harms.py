@@ -8,15 +8,14 @@ from collections.abc import Iterator, Sequence
 from swarmsim.advice.findings.finding import Basis, Finding
 from swarmsim.advice.findings.kinds import OF_PLAN
 from swarmsim.analysis.checks.harms import Harm, HarmKind
+from swarmsim.analysis.judging.harm import one_of_each
 from swarmsim.scenario.workload.facts import ServiceFacts
 from .locations import about
 from .planner import Plan
 
 
 def harm_findings(plan: Plan, others: Sequence[Finding]) -> Iterator[Finding]:
-    harms = (harm for rollout in plan.rollouts for harm in rollout.harms if harm.counts)
-    worst = {(harm.kind, harm.service): harm for harm in sorted(harms, key=lambda harm: not harm.doubt)}
-    for harm in worst.values():
+    for harm in one_of_each(harm for rollout in plan.rollouts for harm in rollout.harms if harm.counts):
         if not any(_states(finding, harm, plan) for finding in others):
             cause, name = harm.causes[0], plan.short_name(harm.service)
             message = plan.hide_variables(harm.headline.replace(harm.service, name, 1))

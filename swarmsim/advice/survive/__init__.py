@@ -22,6 +22,6 @@ The services' roles come from `scenario/workload`, and the measurements from `ad
     override.py       writes the fixes as a Compose file; `experiment.py` tests those that it cannot express
     assumptions.py    lists what was assumed; `sensitivity.py` repeats an update with slower stops and starts
     unreachable.py    words the times in which clients had no route to a running service; they decide nothing
-    blocks.py         turns the findings into findings, in the words of `sentences.py` and `findings/kinds.toml`
+    blocks.py         words the findings for the report, with `sentences.py` and `findings/kinds.toml`
     report.py         the report's tables; `text.py`, `markdown.py`, `html.py`, `sarif.py`, `json_report.py` format it
 """

@@ -421,7 +421,7 @@ class _Diagnosis:
 
     # -- data --
     def slow_stops(self) -> Iterator[ServiceProblem]:
-        """Report an old container that can outlast Swarm's wait. `two_writers` reports the writers that did."""
+        """Report an old container that can outlast Swarm's wait. The rules of harm report those that did."""
         if not self.kind.replaces_containers:
             return
         for name, role in self.roles.items():

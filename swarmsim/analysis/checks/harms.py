@@ -54,7 +54,7 @@ class Harm(NamedTuple):
     remark: str = ""  # sentences on a guess that the answer rests on, with the line that would settle it
     is_accepted: bool = False  # by the service's `x-sim`
     other: str = ""  # the service whose data it shares or takes over, if that is another one
-    evidence: Any = None  # the `DataRisk`, `Flaw`, `VersionRisk` or `Overlap`, from which a finding is worded
+    evidence: Any = None  # the `DataRisk`, `Flaw` or `Overlap`, from which a finding is worded
 
     @property
     def counts(self) -> bool:

@@ -126,8 +126,8 @@ def writers_of_one_service(result: FinishedRun) -> Iterator[Harm]:
         risk = WriterRisk(cause, facts)
         is_locked_out = cause is WriterCause.STALE and risk.role.locks_data and len(set(period.nodes)) == 1
         if needs_single_writer(facts, period.source) and not is_locked_out:
-            how = ", as its replicas share it" if cause is WriterCause.REPLICAS else ""
-            how = how or f" for {format_length(period.length)}"
+            length = format_length(period.length)
+            how = ", as its replicas share it" if cause is WriterCause.REPLICAS else f" for {length}"
             yield _two_writers(f"{name} had two writers on {period.source}{how}", period, risk)
 
 
@@ -196,8 +196,17 @@ def separate_volumes(result: FinishedRun) -> Iterator[Harm]:
             risks = data_risks(layout.with_data_on(nodes[0]), layout.running_on(apart.event.node))
             if risk := next((risk for risk in risks if risk.place in facts.local_storage), None):
                 places = f"{facts.name} on {apart.event.node} and {writer.name} on {join_and(nodes)}"
-                harm = Harm(HarmKind.SPLIT_DATA, facts.name, f"{places} have separate copies of {risk.place}", apart.at)
-                harm = harm._replace(causes=causes, rests_on_nodes=True, other=writer.name, evidence=risk)
-                harm = harm._replace(advice=_pin_together((facts.name, writer.name)))
-                is_accepted = stored.accepts(writer.name, apart.at, causes)
-                yield harm._replace(is_harmless=not risk.is_certain, remark=risk.doubt, is_accepted=is_accepted)
+                yield Harm(
+                    HarmKind.SPLIT_DATA,
+                    facts.name,
+                    f"{places} have separate copies of {risk.place}",
+                    apart.at,
+                    causes,
+                    rests_on_nodes=True,
+                    advice=_pin_together((facts.name, writer.name)),
+                    is_harmless=not risk.is_certain,
+                    remark=risk.doubt,
+                    is_accepted=stored.accepts(writer.name, apart.at, causes),
+                    other=writer.name,
+                    evidence=risk,
+                )

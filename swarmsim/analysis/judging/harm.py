@@ -71,11 +71,16 @@ def find_harm(result: FinishedRun) -> list[Harm]:
     if len(scenario.assumed_roles) == 2:
         harms = [harm._replace(doubt=harm.doubt or _MADE_UP) if harm.rests_on_nodes else harm for harm in harms]
     expectations = ScenarioBinding(scenario, history).expectations() if harms else []
-    worst: dict[tuple[HarmKind, str], Harm] = {}
-    for harm in (harm for harm in harms if not accepts_harm(expectations, harm, history)):
-        if worst.setdefault((harm.kind, harm.service), harm).doubt and not harm.doubt:
-            worst[harm.kind, harm.service] = harm
-    return list(worst.values())
+    return one_of_each(harm for harm in harms if not accepts_harm(expectations, harm, history))
+
+
+def one_of_each(harms: Iterable[Harm]) -> list[Harm]:
+    """Keep the first harm of each kind for a service, and prefer one that is certain."""
+    kept: dict[tuple[HarmKind, str], Harm] = {}
+    for harm in harms:
+        if kept.setdefault((harm.kind, harm.service), harm).doubt and not harm.doubt:
+            kept[harm.kind, harm.service] = harm
+    return list(kept.values())
 
 
 def _is_reported(harm: Harm, result: FinishedRun, others: Sequence[Verdict]) -> bool:
@@ -98,9 +103,7 @@ def _lasts_to_the_end(verdict: Verdict, harm: Harm, result: FinishedRun) -> bool
     """Return whether an expectation has failed for the harm itself, and not for an earlier outage."""
     if verdict.at is None or verdict.at >= harm.at:
         return True
-    if harm.kind is HarmKind.NO_COMMIT:
-        return verdict.at >= result.history.without_leader[-1].since
-    return not result.history.downtime[harm.service].outages
+    return bool(harm.service) and not result.history.downtime[harm.service].outages
 
 
 def _how_to_accept(harms: Sequence[Harm], result: FinishedRun) -> tuple[str, ...]:

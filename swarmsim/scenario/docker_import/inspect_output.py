@@ -19,11 +19,11 @@ from typing import Any, NamedTuple, NoReturn
 from swarmsim.api.docker_json import responses
 from swarmsim.api.docker_json.shapes import IntegerType, Json, Map, Mismatch, read_all
 from swarmsim.api.json_input import InputDecoder
+from swarmsim.api.specs import NAMESPACE_LABEL
 from swarmsim.errors import InputError, Problem, ScenarioError
 from swarmsim.text import describe_value, shell_path, shell_quote
 from ..compose.reader import MAX_BYTES, STANDARD_INPUT, KeyPath, line_in, parse_yaml, read_text
 from ..language.problems import MAX_PROBLEMS
-from ..steps.deploy import NAMESPACE_LABEL
 from .error_text import safe_error
 from .pasted import is_pasted_output
 

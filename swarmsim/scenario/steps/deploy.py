@@ -19,7 +19,7 @@ from pydantic import BeforeValidator, Field, StrictBool, WithJsonSchema
 
 from swarmsim.api import messages as m
 from swarmsim.api.objects import Service
-from swarmsim.api.specs import ServiceSpec
+from swarmsim.api.specs import NAMESPACE_LABEL, ServiceSpec
 from swarmsim.errors import ApiError, ClientError
 from swarmsim.text import describe_value
 from swarmsim.trace.disturbs import Disturbs
@@ -31,8 +31,6 @@ from .resolve import keep_credentials, resolve, warn, with_credentials
 if TYPE_CHECKING:
     from swarmsim.world.cluster import Cluster
 
-#: The label that names the stack to which an object belongs (cli/compose/convert).
-NAMESPACE_LABEL = "com.docker.stack.namespace"
 
 NO_MANAGER = (
     'this node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to connect this node to swarm '

@@ -26,7 +26,7 @@ from weakref import WeakKeyDictionary
 
 from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.mounts import shared_data
-from swarmsim.api.specs import RestartCondition, UpdateOrder
+from swarmsim.api.specs import NAMESPACE_LABEL, RestartCondition, UpdateOrder
 from swarmsim.scenario.catalogue import Keeps, store_names
 from swarmsim.world.sim.registry import repository
 from ..compose import origin
@@ -197,9 +197,8 @@ class ServiceRole(NamedTuple):
     keeps_data: bool = False  # a new version may convert data, so that the old version can no longer read it
     seems_to_end: bool = False  # its name or command suggests a one-off task, whatever its restart policy
     keeps_running: bool = False  # it is known to be no one-off task
-    is_server: bool = (
-        False  # it declares a role other than `job`, runs a known server or worker, or has a port or route
-    )
+    #: It declares a role other than `job`, runs a known server or queue worker, or has a port or route.
+    is_server: bool = False
     persists: bool = False  # a cache that is told to keep its data
     is_standby: bool = False  # a store that copies from another service, outside a cluster
 
@@ -239,7 +238,7 @@ def is_one_off(scenario: Scenario, name: str) -> bool:
     """Return whether it is meant to end. In a stack or dump, `condition: none` says so, unless it is a server."""
     spec = scenario.services[name]
     role, policy = roles(scenario)[name], spec.task.restart
-    is_deployed = scenario.is_stack_file or bool(scenario.now) or "com.docker.stack.namespace" in spec.labels
+    is_deployed = scenario.is_stack_file or bool(scenario.now) or NAMESPACE_LABEL in spec.labels
     is_never_restarted = is_deployed and policy is not None and policy.condition is RestartCondition.NONE
     return role.role is WorkloadRole.JOB or (is_never_restarted and not role.is_server)
 
@@ -250,7 +249,7 @@ class _Evidence(ServiceFacts):
     def __init__(self, scenario: Scenario, name: str) -> None:
         super().__init__(scenario, name)
         self.stack = scenario.stack.part_defining(name)
-        self.short_name = name.removeprefix(f"{self.spec.labels.get('com.docker.stack.namespace', self.stack.name)}_")
+        self.short_name = name.removeprefix(f"{self.spec.labels.get(NAMESPACE_LABEL, self.stack.name)}_")
         self.declared = self.container.behaviour.role
         self.repository = repository(self.container.image)
         self.known = known_image(self.container)

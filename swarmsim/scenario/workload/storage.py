@@ -95,8 +95,7 @@ def worth_by_name(mount: Mount, image: str) -> Worth:
     """Judge a mount by the last part of its target and by its volume's name, and then by the rest of the target."""
     if _PROXY_IMAGE.fullmatch(image):
         return Worth.REPLACEABLE
-    stack = dict(mount.options.get("labels") or {}).get("com.docker.stack.namespace")
-    source = posixpath.basename(mount.source.rstrip("/")).removeprefix(f"{stack}_").lower()
+    source = posixpath.basename(mount.short_source.rstrip("/")).lower()
     target = mount.target.rstrip("/").lower()
     if _REPLACEABLE.search(posixpath.basename(target)):
         return Worth.REPLACEABLE
