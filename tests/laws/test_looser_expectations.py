@@ -12,7 +12,7 @@ from swarmsim.analysis.checks.expectations.evaluation import evaluate
 from swarmsim.analysis.checks.expectations.properties import judge_of
 from swarmsim.analysis.checks.expectations.quantity import condition_spans
 from swarmsim.api.states import TaskState
-from swarmsim.trace.events import ContainerExited, ContainerStarted, NodeChanged, TaskChanged
+from swarmsim.trace.events import ContainerExited, ContainerStarted, HostStarted, NodeChanged, TaskChanged
 from tests.support import exceptions, nightly
 from . import runbooks
 from .runbooks import Data
@@ -49,7 +49,9 @@ def has_late_effect(e: BoundExpectation, history: History) -> bool:
     held = condition_spans(quantity, e.after - 1, history.end)[0]
     if not held.is_met or held.until is None or not e.after < held.until <= e.after + e.within[1]:
         return False
-    changes = [c for c in history.trace.of(ContainerStarted, ContainerExited, NodeChanged) if c.at >= held.until]
+    kinds = (HostStarted,) if e.property == "gossip" else ()  # without a manager, no stored node shows its return
+    recorded = history.trace.of(ContainerStarted, ContainerExited, NodeChanged, *kinds)
+    changes = [change for change in recorded if change.at >= held.until]
     if e.subject == "service":
         changes = [change for change in changes if getattr(change.event, "service", "") in e.names]
     # The recorded cause of an exit can be a later fault, although an earlier entry had ordered the task to stop.
@@ -79,16 +81,11 @@ def is_due_to_late_effect(e: BoundExpectation, verdict: Verdict, result: swarmsi
     return bool(parts) and all(any(has_late_effect(part, each) for each in histories(part.after)) for part in parts)
 
 
-KNOWN_FAULT = pytest.param(
-    20826017,
-    marks=[
-        pytest.mark.nightly,
-        pytest.mark.xfail(strict=True, reason="a longer `within` on gossip fails, although a shorter one holds"),
-    ],
-)
+#: A node that an earlier entry had crashed returns, and has not heard of the expectation's node.
+LATE_RETURN = pytest.param(20826017, marks=pytest.mark.nightly)
 
 
-@pytest.mark.parametrize("seed", [*nightly.first(5, runbooks.seeds(1000)), KNOWN_FAULT])
+@pytest.mark.parametrize("seed", [*nightly.first(5, runbooks.seeds(1000)), LATE_RETURN])
 def test_a_looser_expectation_passes_if_a_tighter_one_does(seed: int) -> None:
     rng = Random(seed)
     data = runbooks.scenario(rng)

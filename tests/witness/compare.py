@@ -5,6 +5,7 @@ python -m tests.witness.compare 17           # also prints the scenario of that 
 """
 
 import json
+import re
 import sys
 from collections import Counter, defaultdict
 from collections.abc import Callable
@@ -133,13 +134,24 @@ def _answers_with_nothing_happens(names: set[str], spec: Keys, result: swarmsim.
         return []
     expect = [keys | {"nothing_happens": True} if n in positions else keys for n, keys in enumerate(spec["expect"])]
     spec = spec | {"expect": expect}
-    result = swarmsim.run(swarmsim.Scenario(**spec), gossip=False)
+    advised = _naming_first_repetitions(spec) if "timeline" in names else spec
+    result = swarmsim.run(swarmsim.Scenario(**advised), gossip=False)
     results = [answer for n in positions for answer in _answers_on(expect[n], result.verdicts[n], spec, result, seen)]
-    repeated = {entry["name"] for entry in spec["timeline"] if entry.keys() & {"times", "parallel"}}
-    bare = (str(keys[key]).split()[0] for keys in expect for key in ("from", "until", "at", "after") if key in keys)
-    names_only_the_first = any(time.removesuffix(".end") in repeated for time in bare)
-    untested = [verdict.name for verdict in result.untested if verdict.name != "timeline" or not names_only_the_first]
+    untested = [verdict.name for verdict in result.untested]
     return [*results, Answer("what is still untested", untested, [], form="tested")]
+
+
+def _naming_first_repetitions(spec: Keys) -> Keys:
+    """Write `e1-1` where the bare name of a repeated entry means its first repetition, as swarmsim advises."""
+    repeated = {entry["name"] for entry in spec["timeline"] if entry.keys() & {"times", "parallel"}}
+
+    def named(keys: Keys, key: str) -> Keys:
+        name = re.match(r"\w*", str(keys.get(key, "")))
+        assert name is not None
+        return keys | {key: keys[key].replace(name[0], f"{name[0]}-1", 1)} if name[0] in repeated else keys
+
+    timeline = [named(entry, "at") for entry in spec["timeline"]]
+    return spec | {"timeline": timeline, "expect": [named(keys, "until") for keys in spec["expect"]]}
 
 
 def _answers_on(expect: Keys, verdict: Any, spec: Keys, result: swarmsim.Result, seen: Observed) -> list[Answer]:

@@ -54,8 +54,10 @@ def verdict_after(
             may_be_revealed = "reachable_within" in expect and start in later
             if is_late and may_be_revealed and stays_without_route(subject["service"], seen, after, after + limit):
                 return FAIL
-            # A container that reaches its `run` time can prolong the outage of a later entry with one of its own.
-            has_exit = any(each.service == subject.get("service") and start < each.time < end for each in seen.exits)
+            # A container that reaches its `run` time can prolong a later entry's outage, also of what needs it.
+            name = subject.get("service")
+            exiting = {name, *(needed for dependent, needed in seen.missed_at if dependent == name)}
+            has_exit = any(each.service in exiting and start < each.time < end for each in seen.exits)
             has_new_cause = is_explained(subject, start) and not (is_suspicious and has_exit)
             if end <= first or (has_new_cause and any(time <= start for time in later)):
                 continue

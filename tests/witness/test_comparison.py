@@ -32,17 +32,12 @@ def answers_of(seed: int) -> list[Answer]:
     return answers(seed)
 
 
-KNOWN_FAULT = pytest.param(
-    20826026,
-    marks=[
-        pytest.mark.nightly,
-        pytest.mark.xfail(strict=True, reason="a crash loop leaves `reachable_within` UNKNOWN; the witness passes it"),
-    ],
-)
+#: A later entry begins in the same microsecond as a crash loop that the exits of a needed service keep up.
+LOOP_OF_A_NEED = pytest.param(20826026, marks=pytest.mark.nightly)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [*nightly.first(SAMPLE_SIZE, MORE_SEEDS), KNOWN_FAULT])
+@pytest.mark.parametrize("seed", [*nightly.first(SAMPLE_SIZE, MORE_SEEDS), LOOP_OF_A_NEED])
 def test_both_judges_agree_on_generated_scenarios(seed: int) -> None:
     assert disagreements(seed, answers_of(seed)) == []
 
