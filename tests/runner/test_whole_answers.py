@@ -118,3 +118,23 @@ def test_an_update_that_pauses_does_not_fail_without_the_update_too() -> None:
 
     assert result.verdicts[0].state == "FAIL"
     assert "without any timeline entry" not in " ".join(line.text for line in report_lines(result))
+
+
+@pytest.mark.parametrize(("expect", "failed"), [([], [HARM]), ([{"service": "web", "running": 3}], [])])
+def test_replicas_that_an_expected_loss_of_the_leader_leaves_missing_must_be_expected_too(
+    expect: list[Data], failed: list[str]
+) -> None:
+    web = {"image": "web:1", "deploy": {"replicas": 5}}
+
+    result = run([{"at": "30s", "crash": ["m1", "m2"]}], {"leader": "none"}, *expect, services={"web": web})
+
+    assert [verdict.name for verdict in result.verdicts if not verdict.passed] == failed
+
+
+def test_an_expected_loss_of_the_leader_does_not_hide_earlier_harm() -> None:
+    web = WEB | {"deploy": WEB["deploy"] | {"restart_policy": {"condition": "none"}}}
+    timeline = [{"at": "10s", "kill": "web.1"}, {"at": "30s", "crash": ["m2", "m3"]}]
+
+    result = run(timeline, {"leader": "none"}, services={"web": web})
+
+    assert [verdict.name for verdict in result.verdicts if not verdict.passed] == [HARM]

@@ -6,6 +6,7 @@ An expectation accepts nothing, unless it is about the whole service and names t
 from collections.abc import Iterable, Sequence
 from enum import Enum, auto
 
+from swarmsim.api.findings import Cause
 from swarmsim.api.states import UPDATE_PAUSED
 from ..history import History
 from ..history.endings import work_at_end
@@ -56,9 +57,10 @@ def accepts_harm(expectations: Sequence[BoundExpectation], harm: Harm, history: 
         properties: tuple[str, ...] = ("serving",)
         if any(e.property == "lost" and e.until is None and e.expected[1] is None for e in own):
             return True
-    elif harm.service in services_accepted(history, own, LastState.PAUSED):
-        return True
     else:
+        waits = (LastState.PENDING,) if Cause.NO_RECOVERY in harm.causes else ()
+        if harm.service in services_accepted(history, own, LastState.PAUSED, *waits):
+            return True
         properties = ("completed",) if harm.kind is HarmKind.COMPLETIONS else ("running", "serving")
     return any(e.property in properties and lasts_to_the_end(e) and _allows(e, harm.lowest) for e in own)
 

@@ -85,7 +85,9 @@ def one_of_each(harms: Iterable[Harm]) -> list[Harm]:
 
 def _is_reported(harm: Harm, result: FinishedRun, others: Sequence[Verdict]) -> bool:
     """Return whether another verdict has failed for this harm, or a check has that `violates` expects to fail."""
-    for verdict in (*result.standard_verdicts, *others):
+    verdicts = (*result.standard_verdicts, *others)
+    expects_a_failure = any(verdict.violates for verdict in verdicts)
+    for verdict in (verdict for verdict in verdicts if expects_a_failure or not verdict.passed):
         own = [problem for problem in verdict.violations if problem.service == harm.service]
         if harm.kind.is_about_data:
             if any(problem.variant in harm.causes for problem in own):  # as in the verdict of `--failure`

@@ -23,7 +23,8 @@ def expects_ending(met: Sequence[BoundExpectation], problems: Sequence[Violation
         state = accepted_state(e, history)
         is_exact = state is LastState.SHORT and e.expected[1] is not None
         if (e.subject, e.names) == ("leader", ("none",)):
-            expected.add((slots.NO_LEADER, ""))
+            # Without a leader, lost containers are not replaced. The check *harm* judges those.
+            expected |= {(slots.NO_LEADER, ""), *((slots.NO_CONTAINER, name) for name in history.services.by_name)}
         elif state is LastState.PENDING or (is_exact and e.expected[1] < work_at_end(history, e.names[0]).needed):
             expected.add((slots.NOT_RUNNING, e.names[0]))
     return bool(problems) and all((problem.kind, problem.service) in expected for problem in problems)
