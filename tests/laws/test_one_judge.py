@@ -132,7 +132,7 @@ def create_command(keys: Keys) -> str:
     options += [f"--restart-condition={deploy['restart_policy']['condition']}"]
     options += [f"--publish={port}" for port in keys.get("ports", ())]
     for source, target in (mount.split(":") for mount in keys["volumes"]):
-        options.append(f"--mount=type=bind,source={source},target={target}")
+        options.append(f"--mount=type={'bind' if '/' in source else 'volume'},source={source},target={target}")
     return shlex.join(["docker", "service", "create", "-d", "--name=db", *options, keys["image"], *keys["command"]])
 
 
@@ -146,14 +146,16 @@ def harm_of(result: swarmsim.Result) -> set[tuple[str, tuple[str, ...]]]:
 def test_harm_does_not_depend_on_how_a_service_was_created(seed: int) -> None:
     rng = Random(seed)
     keys = {"command": []} | service(rng, may_leave_its_data=False)
-    keys["volumes"] = [f"/srv/rows:{mount.partition(':')[2]}" for mount in keys["volumes"]]
+    keys["volumes"] = [mount.replace("nfs:", "one:") for mount in keys["volumes"]]
     keys["deploy"]["placement"] = pin("w1")  # the scheduler's ties depend on the instant
     fault, target = rng.choice([("kill", "db.1"), ("crash", "w1"), ("stop_engine", "w1")])
     length = {} if fault == "kill" else {"for": "30s"}
     nodes = {"managers": 1, "workers": 2}
 
     timeline = [{"at": "20s", fault: target, **length}]
-    in_file = swarmsim.run(swarmsim.Scenario(cluster=nodes, services={"db": keys}, timeline=timeline), seed=seed)
+    in_file = swarmsim.run(
+        swarmsim.Scenario(cluster=nodes, services={"db": keys}, volumes=VOLUMES, timeline=timeline), seed=seed
+    )
     cluster = swarmsim.Cluster(seed=seed, **nodes)
     cluster.create("db", **keys)
     cluster.run_for("20s")

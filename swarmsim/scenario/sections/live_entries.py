@@ -10,8 +10,9 @@ stood for. A replay adjusts a live `api` step to the current versions, IDs and t
 sent exactly as written.
 """
 
+import re
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
 from pathlib import Path
@@ -115,7 +116,8 @@ class LiveEntryReader:
             return None
         line = problems.line(path)
         try:
-            sections = {"services": {name: service}}
+            volumes = dict.fromkeys(_volume_names(service)) | dict(self.data.get("volumes") or {})
+            sections = {"services": {name: service}, "volumes": volumes}
             base = Path(self.file).parent
             return load_inline(sections, file=problems.file, base=base, env=self.env, lines=lambda _: line)
         except ScenarioError as error:
@@ -144,3 +146,12 @@ class LiveEntryReader:
                 self._created[stack.services[0].name] = stack
         images = images_used([] if stack is None else [stack], [entry.action])
         known.images = list(dict.fromkeys([*known.images, *(image for image in images if "@" not in image)]))
+
+
+def _volume_names(service: Any) -> Iterator[str]:
+    """Yield the volumes that a service mounts. As with `docker service create`, they need no definition."""
+    mounts = service.get("volumes") if isinstance(service, Mapping) else None
+    for mount in mounts if isinstance(mounts, list) else ():
+        source = mount.get("source") if isinstance(mount, Mapping) else str(mount).partition(":")[0]
+        if isinstance(source, str) and re.fullmatch(r"\w[\w.-]*", source):
+            yield source
