@@ -64,6 +64,7 @@ class KnownImage(NamedTuple):
     downgrade: str = ""  # why a downgrade to an earlier major or minor version fails, if it needs a dump
     first_downgrade: Sequence[int] = ()  # the earliest version of its series that opens the files of a later one
     fork_of: str = ""  # a program that uses the same folder, but other files
+    apart_since: int = 0  # the first major version of that program with which no files can be exchanged
 
     first_start: Sequence[str] = ()  # patterns for the variables that it reads only if its data folder is empty
     keywords: str = ""  # a pattern for other repositories that probably have these variables

@@ -3,6 +3,7 @@
 Most harm already has a finding, which knows the key to blame and the fix. The rest is stated as `run` states it.
 """
 
+import re
 from collections.abc import Iterator, Sequence
 
 from swarmsim.advice.findings.finding import Basis, Finding
@@ -17,8 +18,9 @@ from .planner import Plan
 def harm_findings(plan: Plan, others: Sequence[Finding]) -> Iterator[Finding]:
     for harm in one_of_each(harm for rollout in plan.rollouts for harm in rollout.harms if harm.counts):
         if not any(_states(finding, harm, plan) for finding in others):
-            cause, name = harm.causes[0], plan.short_name(harm.service)
-            message = plan.hide_variables(harm.headline.replace(harm.service, name, 1))
+            cause, message = harm.causes[0], plan.hide_variables(harm.headline)
+            for name in filter(None, (harm.service, harm.other)):
+                message = re.sub(rf"\b{re.escape(name)}\b", plan.short_name(name), message, count=1)
             fix = f"{harm.advice}." if harm.advice else f"If that is intended, write x-sim: {{accept: {cause}}}."
             keys = {"subject": harm.kind.value, "basis": Basis.SIMULATED, "is_doubt": bool(harm.doubt)}
             rule = cause if cause in OF_PLAN else "no-start"

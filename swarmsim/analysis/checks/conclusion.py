@@ -56,13 +56,17 @@ class Conclusion(NamedTuple):
                     shown = (*impacts[:named], *(impact._replace(others="") for impact in impacts[named:]))
                     yield " · ".join([answer + more, *lasting, *map(str, shown)])
 
-    def line(self, start: str, *facts: str, code: int) -> str:
-        """Return a command's last line, which begins with `start`. A PASS keeps all `facts`, as they qualify it."""
-        width = MAX_LINE - len(last_line(start, *facts, code=code))
-        text = self.text(width)
-        if facts and code and len(text) > width:
-            return self.line(start, *facts[:-1], code=code)
-        return last_line(start + text, *facts, code=code)
+    def line(self, start: str, *facts: str, code: int, kept: Sequence[str] = ()) -> str:
+        """Return a command's last line, which begins with `start`.
+
+        A PASS has all `facts`, as they qualify it. Otherwise the last ones may give way to `kept`.
+        """
+        shorter = [(*facts[:count], *kept) for count in reversed(range(len(facts) if code else 0))]
+        for shown in (facts, *shorter):
+            width = MAX_LINE - len(last_line(start, *shown, code=code))
+            if len(text := self.text(width)) <= width:
+                break
+        return last_line(start + text, *shown, code=code)
 
 
 def conclude(result: RunResult) -> Conclusion:
@@ -121,6 +125,9 @@ def _stated_by(verdict: Verdict, result: RunResult) -> Iterator[tuple[Kind, str]
             has_seen_it = since is not None and verdict.state is FAIL and (verdict.at or 0) >= since
             if has_seen_it or (e.at_end and e.nodes is None and not e.per):
                 yield impact
+    if (verdict.name, verdict.state) == (HARM, UNKNOWN):  # a doubt is no violation
+        doubts = (harm for harm in result.harms if harm.counts and harm.at == verdict.at and harm.kind.states)
+        yield from ((Kind[harm.kind.states], harm.service) for harm in doubts)
     for first in () if verdict.passed else verdict.violations[:1]:
         if first.kind in _STATED_BY:
             yield _STATED_BY[first.kind], first.service

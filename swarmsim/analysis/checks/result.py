@@ -8,6 +8,7 @@ from swarmsim.api.values import Micros
 from swarmsim.trace.recorder import Trace
 from ..history import History
 from .cause import Cause
+from .harms import Harm
 from .outcome import Judgement
 
 
@@ -28,6 +29,9 @@ class RunResult(Protocol):
 
     @property
     def container_specs(self) -> Mapping[str, ContainerSpec]: ...  # of the containers that were started, by task ID
+
+    @property
+    def harms(self) -> Sequence[Harm]: ...
 
     @property
     def stored_specs(self) -> Any: ...  # see `data.stored_specs`

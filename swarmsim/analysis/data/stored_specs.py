@@ -64,8 +64,11 @@ class StoredSpecs:
         return replace(spec, task=replace(spec.task, container=self._with_real_tag(spec.name, spec.task.container)))
 
     def _with_real_tag(self, service: str, container: ContainerSpec) -> ContainerSpec:
-        if container.image.partition("@")[0].endswith(MADE_UP_TAGS) and service in self._scenario.services:
-            return replace(container, image=self._scenario.services[service].task.container.image)
+        image = container.image.partition("@")[0]
+        if image.endswith(MADE_UP_TAGS) and service in self._scenario.services:
+            written = self._scenario.services[service].task.container.image
+            if repository(written) == repository(image):
+                return replace(container, image=written)
         return container
 
     def layout(self, start: Recorded[ContainerStarted]) -> DataLayout:

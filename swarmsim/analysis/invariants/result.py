@@ -8,7 +8,6 @@ from swarmsim.swarm.store import MemoryStore
 from swarmsim.trace.recorder import Recorded, Trace
 from swarmsim.world.cluster import Cluster
 from ..checks.convergence.limits import TimeLimits
-from ..checks.harms import Harm
 from ..checks.result import RunResult
 from ..checks.verdict import Verdict
 from ..checks.violation import Violation
@@ -50,9 +49,6 @@ class FinishedRun(RunResult, Protocol):
 
     @property
     def further_judge(self) -> Callable[[Any], list[Verdict]] | None: ...
-
-    @property
-    def harms(self) -> Sequence[Harm]: ...
 
     @property
     def is_strict(self) -> bool: ...

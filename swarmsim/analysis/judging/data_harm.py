@@ -66,11 +66,11 @@ def unusable_data(result: FinishedRun) -> Iterator[Harm]:
             yield from_flaw(HarmKind.NO_START, Cause.NO_START, name, new.at, flaw)
         role = roles(stored.scenario_at(old.seq))[old.event.service]
         risk = version_risk(before.container, after.container) if minds_version(role, after.container) else None
-        # Somebody may have converted the files while the service was scaled to 0.
-        desired = result.history.services.by_name[name].desired.spans(old.at, new.at)
-        was_stopped = name == old.event.service and not all(count for _, _, count in desired)
-        if risk and risk.is_certain and gets_old_files(before, after) and not was_stopped:
+        if risk and risk.is_certain and gets_old_files(before, after):
             harm = Harm(HarmKind.NO_START, name, f"{name} does not start on its old data", new.at, (Cause.NO_START,))
+            desired = result.history.services.by_name[name].desired.spans(old.at, new.at)
+            if name == old.event.service and not all(count for _, _, count in desired):
+                harm = harm._replace(doubt="unless you converted the data while it was scaled to 0")
             yield harm._replace(reason=risk.reason.removesuffix("."), advice=risk.advice.removesuffix("."))
 
 
@@ -150,11 +150,14 @@ def writers_of_two_services(result: FinishedRun) -> Iterator[Harm]:
 
     for period in overlaps_on(result.history, storages):
         other, facts = (stored.facts(service_of(name), period.seq) for name in period.names)
-        is_rival = are_rival_stores(other, facts) or (other.name, facts.name) in renamed
+        is_renamed = (other.name, facts.name) in renamed
+        is_rival = is_renamed or are_rival_stores(other, facts)
         if other is not facts and is_rival and minds_two_writers(roles(facts.scenario)[facts.name]):
             period = period._replace(source=labels[period.source])
             fact = f"{facts.name} and {other.name} wrote to the same files in {period.source}"
-            harm = _two_writers(fact, period, WriterRisk(WriterCause.SECOND_SERVICE, facts))._replace(other=other.name)
+            harm = _two_writers(fact, period, WriterRisk(WriterCause.SECOND_SERVICE, facts))
+            advice = f"Remove {other.name} first" if is_renamed else "Give each service storage of its own"
+            harm = harm._replace(other=other.name, advice=advice)
             is_local = period.source in facts.local_data
             if is_local and "--label" in (facts.option_for_nodes, other.option_for_nodes):  # such a label is on few
                 harm = harm._replace(is_harmless=True, remark=doubt_about_nodes("--label"))

@@ -414,7 +414,8 @@ def footer_lines(
 ) -> list[Line]:
     texts = fill_lines([f"digest {result.digest[:12]}", *([f"figure {figure}"] if figure else []), *written], " · ")
     texts += again_lines(result) if again is None else again
-    texts.append(conclude(result).line(f"{result.state}: ", *_reservations(result), code=int(result.state != "PASS")))
+    code, stand_ins = int(result.state != "PASS"), [f"with {text}" for text in describe_stand_ins(result.scenario)]
+    texts.append(conclude(result).line(f"{result.state}: ", *_reservations(result), code=code, kept=stand_ins))
     return list(map(Line, texts))
 
 

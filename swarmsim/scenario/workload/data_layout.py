@@ -25,7 +25,8 @@ _SPECIFIC_KEY = re.compile(r"node\.(hostname|id)|(node|engine)\.labels\..+", re.
 _SERVICE_NAME = re.compile(r"\{\{\s*\.Service\.Name\s*\}\}")
 _BACKUP = re.compile(r"backup|dump|restore|archive|import|export")
 #: Matches `--save ""`, if each argument is written in angle brackets.
-_NO_SNAPSHOTS = re.compile(r"""--save(> <>|[= ](""|''))""")
+#: A cache has no snapshots, or may drop any key, so that its clients must be able to rebuild all of them.
+_KEEPS_NOTHING = re.compile(r"""--save(> <>|[= ](""|''))|--maxmemory-policy(> <|[= ])allkeys-""")
 CONFIG_FOLDER = re.compile(r"^/etc/|/conf(ig|\.d)?(/|$)")
 
 
@@ -197,8 +198,8 @@ def _must_keep_data(container: ContainerSpec, role: ServiceRole) -> bool:
 
 
 def _mounts_for_snapshots(container: ContainerSpec) -> list[Mount]:
-    """Return the named mounts of a cache, or none if its snapshots are turned off."""
-    if _NO_SNAPSHOTS.search(" ".join(f"<{word}>" for word in (*container.command, *container.args))):
+    """Return the named mounts of a cache, or none if its snapshots are turned off or do not matter."""
+    if _KEEPS_NOTHING.search(" ".join(f"<{word}>" for word in (*container.command, *container.args))):
         return []
     return [mount for mount in data_mounts(container) if mount.source]
 

@@ -58,7 +58,7 @@ def risk_since(before: Version, new: ContainerSpec) -> VersionRisk | None:
     """Return the risk for files that this version has written."""
     image, after = known_image(new), version_of(new)
     if before.program != after.program:
-        return _fork_risk({before.program, after.program})
+        return _fork_risk({before.program: before, after.program: after})
     if before.is_certain and is_earlier(before.numbers, newest := newest_version(new)):
         after = Version(after.program, newest, is_certain=True)  # a later version cannot do better
     if image.upgrade == "same-major":
@@ -86,11 +86,13 @@ def series_of(image: KnownImage, numbers: tuple[int, ...]) -> tuple[int, ...]:
     return numbers[:2] if len(numbers) > 1 else max(own)
 
 
-def _fork_risk(programs: set[str]) -> VersionRisk | None:
+def _fork_risk(versions: dict[str, Version]) -> VersionRisk | None:
     for row in catalogue():
-        if row.fork_of and programs == {row.program, row.fork_of}:
+        if row.fork_of and versions.keys() == {row.program, row.fork_of}:
             reason = f"Only early versions of {row.fork_of} and {row.program} can open each other's files."
-            return VersionRisk(reason, RESTORE_A_DUMP)
+            original = versions[row.fork_of]
+            is_late = bool(row.apart_since) and original.is_certain and original.numbers >= (row.apart_since,)
+            return VersionRisk(reason, RESTORE_A_DUMP, is_certain=is_late)
     return None
 
 

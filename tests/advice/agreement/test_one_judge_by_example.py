@@ -71,12 +71,24 @@ STACKS: dict[str, tuple[Keys, str, str, str]] = {
     "a second writer whose role is a guess": (
         {"app": {"image": "acme/app:1", "volumes": ["one:/data"], "deploy": START_FIRST}}, ONE_NODE, "update", "UNKNOWN"
     ),
+    "a data folder that a configuration file may move": (
+        {"db": {"image": "mysql:8", "volumes": ["one:/sql", "./my.cnf:/etc/mysql/my.cnf:ro"]}},
+        ONE_NODE, "update", "UNKNOWN",
+    ),
+    "parts of a folder that may have all its data": (
+        {"db": {"image": "neo4j:5", "volumes": ["one:/data/databases", "two:/data/transactions"]}},
+        ONE_NODE, "update", "UNKNOWN",
+    ),
     "a queue worker that is never restarted": (
         {"jobs": {"image": "acme/app:1", "command": "celery worker", "deploy": NEVER_RESTARTED}},
         "--managers 3 --workers 1", "off:w1", "FAIL",
     ),
     "a one-off task": (
         {"setup": {"image": "acme/app:1", "deploy": NEVER_RESTARTED}}, "--managers 3 --workers 1", "off:w1", "PASS"
+    ),
+    "a cache that may drop any key": (
+        {"kv": DURABLE_REDIS | {"command": "--maxmemory-policy allkeys-lru", "deploy": ON_WORKERS}},
+        THREE_NODES, "gone:w1", "PASS",
     ),
     "a bound device": ({"db": postgres("bound", deploy=ON_WORKERS)}, THREE_NODES, "gone:w1", "FAIL"),
     "a bound device that is shared": (
@@ -172,3 +184,46 @@ def test_a_service_that_python_creates_can_lose_its_data(image: str, state: str)
     swarm.run_for("2m")
 
     assert swarm.result().state == state
+
+
+def test_another_image_is_not_taken_for_a_made_up_release_because_of_its_tag() -> None:
+    timeline = [{"at": "10s", "update": "app", "image": "mysql:next"}, {"at": "40s", "kill": "app"}]
+    scenario = swarmsim.Scenario(cluster={"managers": 1}, services={"app": {"image": "app:1"}}, timeline=timeline)
+
+    assert swarmsim.run(scenario).state == "FAIL"
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "folder", "state"),
+    [
+        ("mariadb:11.4", "mysql:8.4", "/var/lib/mysql", "FAIL"),
+        ("mysql:8.0", "mariadb:10.11", "/var/lib/mysql", "FAIL"),
+        ("mysql:5.7", "mariadb:10.3", "/var/lib/mysql", "PASS"),
+        ("elasticsearch:8.15.0", "elasticsearch:7.17.0", "/usr/share/elasticsearch/data", "FAIL"),
+        ("elasticsearch:7.17.0", "elasticsearch:8.15.0", "/usr/share/elasticsearch/data", "PASS"),
+    ],
+)
+def test_files_that_the_makers_rule_out_are_harm(command: Command, old: str, new: str, folder: str, state: str) -> None:
+    write("old.yml", {"db": {"image": old, "volumes": [f"one:{folder}"]}})
+    write("new.yml", {"db": {"image": new, "volumes": [f"one:{folder}"]}})
+
+    lines = ("run old.yml --deploy new.yml@20s", "plan new.yml --from old.yml")
+
+    assert [ask(command, f"{line} {ONE_NODE}")["state"] for line in lines] == [state, state]
+
+
+@pytest.mark.parametrize(("x_sim", "state"), [({}, "UNKNOWN"), ({"accept": "no-start"}, "PASS")])
+def test_an_upgrade_while_scaled_to_0_is_a_doubt(x_sim: Keys, state: str) -> None:
+    steps = [{"scale": "db", "replicas": 0}, {"update": "db", "image": "postgres:17"}, {"scale": "db", "replicas": 1}]
+    timeline = [{"at": f"{20 * (n + 1)}s", **step} for n, step in enumerate(steps)]
+    data = {"cluster": {"managers": 1}, "services": {"db": postgres() | {"x-sim": x_sim}}, "volumes": VOLUMES}
+
+    assert swarmsim.run(swarmsim.Scenario(**data, timeline=timeline)).state == state
+
+
+def test_the_last_line_states_a_doubt_once(command: Command) -> None:
+    write("stack.yml", {"db": {"image": "neo4j:5", "volumes": ["one:/data/databases"]}})
+
+    last_line = command(f"run stack.yml {ONE_NODE} --failure update --out=").out.splitlines()[-1]
+
+    assert (last_line.startswith("UNKNOWN"), last_line.count("without its data")) == (True, 1)

@@ -161,3 +161,10 @@ def test_a_long_warning_about_a_file_is_cut_short_without_all() -> None:
         short = text.file_warning(each, everything=False)
         assert len(short) == min(len(lines), text.MAX_WARNING_LINES)
         assert (short == lines) is (len(lines) <= text.MAX_WARNING_LINES)
+
+
+@pytest.mark.parametrize(("level", "is_stated"), [("warning", False), (None, True)])
+def test_a_warning_that_is_an_error_on_other_nodes_is_not_repeated(level: Level | None, is_stated: bool) -> None:
+    error = about("web", is_folded=True, tried_on=(("one node", level), ("six nodes", "error")))
+
+    assert (error.message in folded_line("If you have several nodes", ["six nodes"], [error])) == is_stated

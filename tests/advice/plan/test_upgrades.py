@@ -247,7 +247,8 @@ def test_no_copy_is_advised_where_it_would_not_work(
 ) -> None:
     planned = plan({"db": old}, {"db": old | change})
 
-    assert planned.rules() == ["empty-volume"]
+    assert planned.rules("error") == ["empty-volume"]
+    assert ("UNKNOWN: " in planned.text) == (advice == "links")  # it is a guess which path the program uses
     assert advice in planned.text
     assert not any(harmful in planned.text for harmful in ("copy", "move the files", "dump"))
 

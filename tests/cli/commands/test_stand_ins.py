@@ -44,8 +44,7 @@ def test_the_result_names_the_stand_ins_and_can_be_repeated(options: str, code: 
     assert ran.code == code
     assert "--stand-in-env" in again
     assert digest(command(again.removeprefix("again: swarmsim ") + " -q")) == digest(ran)
-    is_full = code == 1 and len(last) >= 200  # with lasting harm, which comes first
-    assert "stand-ins for TAG and .env" in last or is_full
+    assert "stand-ins for TAG and .env" in last
 
 
 @pytest.mark.parametrize(
