@@ -65,6 +65,7 @@ def test_files_do_not_show_whether_a_drained_node_has_a_task(ask: Ask, availabil
 @pytest.mark.skipif(not shutil.which("docker"), reason="needs the docker CLI")
 @pytest.mark.swarmsim(managers=1, workers=1)
 @pytest.mark.parametrize(("fix", "code"), [("true", 124), ("docker service update --force s_agent", 0)])
+@pytest.mark.usefixtures("command")  # for an empty folder
 def test_a_forced_update_ends_the_wait_of_the_real_client(docker_swarm: Any, fix: str, code: int) -> None:
     deploy = f"docker stack deploy -c {write_stack('s.yml', {'agent': on(mode='global')})} --detach=false s"
     script = f"{deploy}; docker node update --availability drain w1; sleep 30; {fix}; timeout 60 {deploy}"
