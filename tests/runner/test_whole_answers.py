@@ -138,3 +138,10 @@ def test_an_expected_loss_of_the_leader_does_not_hide_earlier_harm() -> None:
     result = run(timeline, {"leader": "none"}, services={"web": web})
 
     assert [verdict.name for verdict in result.verdicts if not verdict.passed] == [HARM]
+
+
+@pytest.mark.parametrize(("after", "state"), [("0s", "PASS"), ("crash", "UNKNOWN")])
+def test_the_first_start_tests_an_expectation_that_counts_from_0s(after: str, state: str) -> None:
+    expect = {"service": "web", "running": "2..", "reached_within": "15s", "after": after}
+
+    assert run([{"at": "15s", "crash": "w2"}], expect).state == state

@@ -89,6 +89,7 @@ node, or caused an outage. An update to the same spec and a scale to the same nu
 - An expectation that a service stays well is also tested by an entry that affected a service that it needs, another
   service of `expect`, or a manager.
 - An entry on a node that the expectation names tests both kinds.
+- An expectation with `after: 0s` is about the first start, which tests it.
 
 These rules do not apply to a file without entries."""
 

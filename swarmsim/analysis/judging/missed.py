@@ -73,6 +73,8 @@ def find_missed(result: FinishedRun, verdicts: Sequence[Verdict], early: Sequenc
             reason = _why_untested(e, result)
             needs_more = e.subject == "event" or e.property in ("lost", "uptime")  # than an entry in its period
             is_tested = not needs_more and _is_tested(e, _in_period(e, entries), result)
+        elif e.after == 0 and not early:  # the first start has made its condition true
+            is_tested = True
         elif early or (e.subject == "service" and not scenario.has_rates and any(map(_can_disturb, entries))):
             downtimes = history.unreachable if e.property == REACHABLE_WITHIN else history.downtime
             is_tested = any(downtimes[name].outages for name in e.names or downtimes if name in downtimes)

@@ -163,7 +163,7 @@ def test_no_advice_removes_the_old_version_before_its_dump(plan: PlanChange) -> 
         ("mysql:8.0.36", "mysql:8.0.35", "/var/lib/mysql", "not checked"),
         ("mysql:8.0.28", "mysql:8.0.33", "/var/lib/mysql", ""),
         ("mysql:8.0.28", "mysql:8.0", "/var/lib/mysql", ""),
-        ("mysql:8.0", "mariadb:11.4", "/var/lib/mysql", "warning"),
+        ("mysql:5.7", "mariadb:11.4", "/var/lib/mysql", "warning"),
         ("mariadb:10.11", "mariadb:10.6", "/var/lib/mysql", "warning"),
         ("mariadb:10.6", "mariadb:10.11", "/var/lib/mysql", "not checked"),
         ("redis:7.2.4", "acme/redis:7.2.4", "/data", "not checked"),

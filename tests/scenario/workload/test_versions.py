@@ -111,8 +111,9 @@ def test_another_tag_follows_the_policy(name: str, old: str, new: str, expected:
     [
         ("postgres:16", "postgis/postgis:16-3.4", NONE),
         ("postgres:16", "postgis/postgis:17-3.5", ERROR),
-        ("mysql:8.0", "mariadb:11.4", WARNING),
-        ("mariadb:11.4", "percona:8.0", WARNING),
+        ("mysql:5.7", "mariadb:11.4", WARNING),
+        ("mysql:8.0", "mariadb:11.4", ERROR),
+        ("mariadb:11.4", "percona:8.0", ERROR),
         ("confluentinc/cp-kafka:7.6.0", "apache/kafka:3.8.0", NONE),
     ],
 )
