@@ -21,6 +21,8 @@ from .values import Micros
 
 #: The label that names the stack to which an object belongs (cli/compose/convert).
 NAMESPACE_LABEL = "com.docker.stack.namespace"
+#: The label that holds a service's image as written in its stack file (cli/compose/convert).
+IMAGE_LABEL = "com.docker.stack.image"
 
 #: api/defaults/service.go `Service.Task.Restart`.
 DEFAULT_RESTART_DELAY: Micros = 5_000_000

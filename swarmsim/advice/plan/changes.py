@@ -13,6 +13,7 @@ from enum import StrEnum
 
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.specs import (
+    IMAGE_LABEL,
     EndpointSpec,
     Global,
     GlobalJob,
@@ -22,7 +23,6 @@ from swarmsim.api.specs import (
     ServiceSpec,
     TaskSpec,
 )
-from swarmsim.scenario.steps.base import IMAGE_LABEL
 from swarmsim.text import join_and
 from .running import RunningService
 from .spec_diff import Difference, Key, differences

@@ -10,9 +10,8 @@ from typing import Any, NamedTuple
 
 from swarmsim.advice.findings.excerpts import HIDDEN, format_value
 from swarmsim.api.docker_json import service_spec_to_json
-from swarmsim.api.specs import Mount, ServiceSpec
+from swarmsim.api.specs import IMAGE_LABEL, Mount, ServiceSpec
 from swarmsim.scenario.compose.export import service_keys
-from swarmsim.scenario.steps.base import IMAGE_LABEL
 
 #: The path of a key below a service, such as `("deploy", "replicas")`.
 Key = tuple[str, ...]

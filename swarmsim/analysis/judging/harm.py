@@ -114,11 +114,10 @@ def _how_to_accept(harms: Sequence[Harm], result: FinishedRun) -> tuple[str, ...
     stacks = (*scenario.deploys.values(), scenario.stack)
     in_files = {spec.name: stack.short_name(spec.name) for stack in stacks for spec in stack.services}
     for harm in harms:
-        name = scenario.stack.short_name(harm.service)
         if not harm.service:
             expectations.append("- {convergence: waived}")
         elif harm.condition and not scenario.is_stack_file:
-            expectations.append(f"- {{service: {name}, {harm.condition}}}")
+            expectations.append(f"- {{service: {scenario.stack.short_name(harm.service)}, {harm.condition}}}")
         else:
             causes.setdefault(harm.service, []).append(harm.causes[0])
     lines = ["To accept that, add to `expect`:", *expectations] if expectations else []

@@ -61,6 +61,7 @@ def find_missed(result: FinishedRun, verdicts: Sequence[Verdict], early: Sequenc
     yield from _ended_at_early_moment(scenario, history, bound)
     too_early = {item.subject for item in early}
     entries = [action for action in history.entries.actions if not action.error and action.label not in too_early]
+    can_miss = not scenario.has_rates and any(map(_can_disturb, entries))
     for source, e in zip(scenario.expect, bound, strict=True):
         verdict = passed.get((e.text, e.line))
         if verdict is None or e.subject in ("convergence", "violates") or e.expected == _ANY_COUNT:
@@ -73,9 +74,7 @@ def find_missed(result: FinishedRun, verdicts: Sequence[Verdict], early: Sequenc
             reason = _why_untested(e, result)
             needs_more = e.subject == "event" or e.property in ("lost", "uptime")  # than an entry in its period
             is_tested = not needs_more and _is_tested(e, _in_period(e, entries), result)
-        elif e.after == 0 and not early:  # the first start has made its condition true
-            is_tested = True
-        elif early or (e.subject == "service" and not scenario.has_rates and any(map(_can_disturb, entries))):
+        elif early or (e.subject == "service" and e.after != 0 and can_miss):  # the first start tests `after: 0s`
             downtimes = history.unreachable if e.property == REACHABLE_WITHIN else history.downtime
             is_tested = any(downtimes[name].outages for name in e.names or downtimes if name in downtimes)
             is_tested = is_tested or _is_tested(e, entries, result)

@@ -21,6 +21,7 @@ from swarmsim.api.health import health_check
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.records import dataclass
 from swarmsim.api.specs import (
+    IMAGE_LABEL,
     NAMESPACE_LABEL,
     ConfigSpec,
     ContainerBehaviour,
@@ -62,8 +63,6 @@ from . import env_file, units
 from .decode import Body, ComposeConfig
 from .measured import MEASURED, measured_in_use
 from .reader import KeyPath, ProblemCallback
-
-IMAGE_LABEL = "com.docker.stack.image"
 
 #: The placeholder content of external secrets and configs and of missing files. A manager rejects an empty secret.
 STAND_IN = b"\n"

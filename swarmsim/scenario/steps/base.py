@@ -16,7 +16,7 @@ from swarmsim.api import messages as m
 from swarmsim.api.mounts import with_sorted_mounts
 from swarmsim.api.objects import Service
 from swarmsim.api.records import dataclass
-from swarmsim.api.specs import NetworkSpec, NodeSpec, Placement, Replicated, ServiceSpec
+from swarmsim.api.specs import IMAGE_LABEL, NetworkSpec, NodeSpec, Placement, Replicated, ServiceSpec
 from swarmsim.api.values import UNITS, Micros, is_integer, is_number, parse_duration
 from swarmsim.errors import ApiError, ClientError
 from swarmsim.text import describe_value, quoted_number_error
@@ -37,8 +37,6 @@ _TRANSIENT = re.compile(
     "|does not have a leader|lost leader status|code = (Unavailable|DeadlineExceeded|Aborted|Canceled)"
     "|update out of sequence"
 )
-#: The label that holds a service's image as written in its stack file (cli/compose/convert).
-IMAGE_LABEL = "com.docker.stack.image"
 
 #: A SimPy generator that makes API calls and waits for their answers.
 ApiCalls = Generator[Any, Any, Any]

@@ -19,13 +19,13 @@ from pydantic import BeforeValidator, Field, StrictBool, WithJsonSchema
 
 from swarmsim.api import messages as m
 from swarmsim.api.objects import Service
-from swarmsim.api.specs import NAMESPACE_LABEL, ServiceSpec
+from swarmsim.api.specs import IMAGE_LABEL, NAMESPACE_LABEL, ServiceSpec
 from swarmsim.errors import ApiError, ClientError
 from swarmsim.text import describe_value
 from swarmsim.trace.disturbs import Disturbs
 from swarmsim.trace.events import CLIENT_ACTIONS
 from swarmsim.world.sim import rng
-from .base import IMAGE_LABEL, ApiCalls, Step, StepContext, call, format_scalar, print_line
+from .base import ApiCalls, Step, StepContext, call, format_scalar, print_line
 from .resolve import keep_credentials, resolve, warn, with_credentials
 
 if TYPE_CHECKING:

@@ -17,11 +17,10 @@ from pydantic import ConfigDict, Field, StrictBool
 from swarmsim.api.empty_values import apply_empty_values
 from swarmsim.api.messages import UpdateService
 from swarmsim.api.mounts import with_sorted_mounts
-from swarmsim.api.specs import Placement, Replicated, ServiceMode, ServiceSpec
+from swarmsim.api.specs import IMAGE_LABEL, Placement, Replicated, ServiceMode, ServiceSpec
 from swarmsim.errors import ClientError, ScenarioError
 from swarmsim.trace.disturbs import Disturbs
 from .base import (
-    IMAGE_LABEL,
     ApiCalls,
     ServiceName,
     SpecSource,
