@@ -211,7 +211,7 @@ class Result:
         """Whether the check *strict* applies, because of `strict` or because the scenario has `strict: true`."""
         return self.strict or self.scenario.strict
 
-    @property
+    @cached_property
     def verdicts(self) -> list[Verdict]:
         """A verdict for each check and expectation: `.name`, `.state` (PASS, FAIL, UNKNOWN), `.seen`, `.line`."""
         untested = {(verdict.name, verdict.line): verdict for verdict in self.untested}
@@ -246,6 +246,7 @@ class Result:
         _ = self.decided  # judge the run before it is copied, and so only once
         other = copy(self)
         other.still_untested = still
+        vars(other).pop("verdicts", None)
         return other
 
     @cached_property
