@@ -45,7 +45,7 @@ def test_a_shrunk_file_fails_with_the_printed_command(command: Command) -> None:
     again = "run db.small.yaml --failure update --seed 1"
 
     assert f"again: swarmsim {again}" in command(f"{SHRINK} --crash w1@1s+1s").out
-    assert "FAIL: survives update" in command(f"{again} --quiet").out
+    assert command(f"{again} --quiet").text.startswith("FAIL survives update")
 
 
 @pytest.mark.parametrize(

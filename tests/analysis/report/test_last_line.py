@@ -294,7 +294,8 @@ def scenarios(draw: st.DrawFn, is_long: bool) -> Keys:
     return keys_of(services, *timeline, expect=expect) | ({"duration": "365d"} if is_long else {})
 
 
-MINOR_FACT = r"· (\S+ (was at|lacked replicas) |with \d+ (warning|caveat))"
+#: A PASS keeps the count of its warnings and caveats.
+MINOR_FACT = r"· (\S+ (was at|lacked replicas) |with \d+ (warning|caveat).* exit 1$)"
 
 
 @pytest.mark.slow
