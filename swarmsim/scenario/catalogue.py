@@ -59,9 +59,13 @@ class KnownImage(NamedTuple):
     #: The release series, such as `[8, 4]`. Any other major version is one series.
     series: Sequence[Sequence[int]] = ()
     optional_series: Sequence[Sequence[int]] = ()  # further series, which only an upgrade from `series` may skip
+    shortcuts: Sequence[Sequence[Sequence[int]]] = ()  # pairs of minor versions that may skip a series nevertheless
     refuses_since: int = 0  # the first major version that notices a skipped series
     upgrade_advice: str = ""  # replaces the usual advice for a skipped series, or for an old tag without a version
-    downgrade: str = ""  # why a downgrade to an earlier major or minor version fails, if it needs a dump
+    downgrade: str = ""  # why a downgrade to an earlier major or minor version fails
+    can_use_dump: bool = True  # False if an earlier version cannot restore a dump either
+    #: The first version that writes each format, and the format's number. A fork shares these numbers.
+    formats: Sequence[tuple[Sequence[int], int]] = ()
     first_downgrade: Sequence[int] = ()  # the earliest version of its series that opens the files of a later one
     fork_of: str = ""  # a program that uses the same folder, but other files
     apart_since: int = 0  # the first major version of that program with which no files can be exchanged

@@ -21,7 +21,7 @@ _KEEPS = {
 }
 _POLICIES = {
     "same-major": "Another major version is an error.",
-    "next-series": "Skipping a release series is an error. For your own image, each major version is a series.",
+    "next-series": "Skipping a required series is an error. For your own image, each major version is a series.",
     "no-downgrade": "Anything more than a patch is listed as not checked; for an application, a new major version.",
     "unknown": "Every new tag is listed as not checked. This also applies to all other images that have data.",
 }
@@ -205,7 +205,8 @@ def _data() -> Iterator[str]:
     yield "## Upgrade policies"
     yield (
         "A policy says which versions can open a program's data. Downgrades of a store are at least a warning, and an "
-        "error if its makers rule them out, as for an earlier release series of MySQL or MongoDB."
+        "error if its makers rule them out, as for an earlier release series of MySQL or MongoDB. So is a version of "
+        "Redis or Valkey that does not know the format of the old one's files, unless the old one may have saved none."
     )
     yield table(("policy", "meaning", "programs"), ((f"`{k}`", text, _programs(k)) for k, text in _POLICIES.items()))
     yield "These variables, given as patterns, have no effect once the data folder is filled:"

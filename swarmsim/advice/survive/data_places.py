@@ -22,7 +22,14 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.workload.data_layout import DataLayout, Nodes, data_layout, layout_of
 from swarmsim.scenario.workload.data_risks import DataRisk, RiskKind, data_risks, masked_reason, sparing_minorities
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.images import RANDOM_NAME, ProgramFolder, Version, is_well_known, version_of
+from swarmsim.scenario.workload.images import (
+    RANDOM_NAME,
+    ProgramFolder,
+    Version,
+    is_well_known,
+    saves_files,
+    version_of,
+)
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import backing_of, digest, driver_options, mount_at
 from swarmsim.scenario.workload.versions import dotted, risk_since
@@ -141,6 +148,8 @@ def moved_data(scenario: Scenario, baseline: DataPlaces) -> Iterator[ServiceProb
             details.append(f"the service was called {old_names[name]}")
         details += [problem.detail for problem in other_majors[name]]
         subject = "nodes" if worst.kind.is_about_nodes else "volumes"
+        if any(problem.subject == "major-version" for problem in other_majors[name]):
+            subject = "major-version"
         verb = f"{'would' if worst.is_certain else 'might'} not find"
         effect = Predicate(f"{verb} its", f"{verb} their", "data after the next deploy")
         yield ServiceProblem.stating(
@@ -149,7 +158,7 @@ def moved_data(scenario: Scenario, baseline: DataPlaces) -> Iterator[ServiceProb
             effect,
             severe=True,
             detail="; ".join(details),
-            subject="major-version" if other_majors[name] else subject,
+            subject=subject,
             doubt=hide(worst.doubt),
         ).with_acceptance(scenario)
 
@@ -164,12 +173,12 @@ def changed_stores(scenario: Scenario, baseline: DataPlaces) -> Iterator[str]:
 
 
 def _other_major(new: _Locator, old: DataPlace) -> Iterator[ServiceProblem]:
-    """Yield a problem if the new version needs a dump of the recorded data. `changed_stores` covers lesser risks."""
+    """Yield a problem if the new version cannot open the recorded data. `changed_stores` covers lesser risks."""
     has_same_image = old.program is not None and old.program.version == new.layout.version
     if old.written_by is None or has_same_image or new.replicas == 0 or not new.place.mounts:
         return
-    risk = risk_since(old.written_by, new.container)
-    if risk is None or not risk.can_use_dump:
+    risk = risk_since(old.written_by, new.container, saves_files(new.container))
+    if risk is None or not (risk.can_use_dump or risk.is_certain):
         return
     verb = f"{'would' if risk.is_certain else 'might'} not start on"
     effect = Predicate(f"{verb} its", f"{verb} their", "old data after the next deploy")
@@ -179,7 +188,9 @@ def _other_major(new: _Locator, old: DataPlace) -> Iterator[ServiceProblem]:
         effect,
         severe=True,
         detail=f"{risk.reason} The baseline has version {dotted(old.written_by.numbers) or 'unknown'}",
-        subject="major-version",
+        subject="major-version" if risk.can_use_dump else "refused",
+        advice=risk.advice[0].lower() + risk.advice[1:].removesuffix("."),
+        keys="image",
         doubt="" if risk.is_certain else "The tags alone do not settle this.",
     ).with_acceptance(new.scenario)
 

@@ -163,6 +163,8 @@ def gets_old_files(old: DataLayout, new: DataLayout) -> bool:
     """Return whether the new program comes across the files of the old one. A shared volume for dumps is not enough."""
     if old.program is None or new.program is None or not (old.is_program_certain and new.is_program_certain):
         return share_files(data_mounts(old.container), new.container.mounts)
+    if new.program.node_name == RANDOM_NAME or old.program.node_name not in (new.program.node_name, RANDOM_NAME):
+        return False  # it makes a folder with its new name
     old_mount = mount_at(old.container.mounts, old.program.path)
     new_mount = mount_at(new.container.mounts, new.program.path)
     if files_at(old_mount, old.program.path) & files_at(new_mount, new.program.path):

@@ -33,6 +33,7 @@ _PERSISTS = re.compile(r"""appendonly[= ]["']?yes|--save[= ]["']?\d|AOF_ENABLED=
 _DOES_NOT_PERSIST = re.compile(
     r"""(appendonly[= ]|AOF_ENABLED=)["']?(no|false)|(redis|valkey)-server\b""", re.IGNORECASE
 )
+_MAY_NOT_SAVE = re.compile(r"--save|\.conf\b|AOF_ENABLED")
 _IS_REPLICA = re.compile(r"replicaof|slaveof|REPLICATION_MODE=(slave|replica)")
 _REGISTRY = re.compile(r"^([^/]*[.:][^/]*/|localhost/)?(.*\blibrary/)?")
 #: Matches the start of an image whose tags are its maker's: one in a public registry, or in a mirror of Docker Hub.
@@ -86,6 +87,12 @@ def is_persistent(container: ContainerSpec) -> bool:
     """Return whether a cache such as Redis is meant to keep its data, and has no primary to get it from."""
     settings = settings_of(container)
     return bool(_PERSISTS.search(settings) or _persists_by_default(container)) and not _IS_REPLICA.search(settings)
+
+
+def saves_files(container: ContainerSpec) -> bool:
+    """Return whether a cache such as Redis is certain to write files. By default it does, even if nobody needs them."""
+    settings = settings_of(container)
+    return bool(_PERSISTS.search(settings)) or not _MAY_NOT_SAVE.search(settings)
 
 
 def _persists_by_default(container: ContainerSpec) -> bool:

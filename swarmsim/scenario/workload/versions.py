@@ -14,7 +14,7 @@ from typing import Literal, NamedTuple
 
 from swarmsim.api.specs import ContainerSpec
 from swarmsim.scenario.catalogue import Keeps, KnownImage, catalogue
-from .images import Version, known_image, newest_version, version_of
+from .images import Version, is_persistent, known_image, newest_version, saves_files, settings_of, version_of
 from .roles import ServiceRole
 
 #: Unlike a conversion of the files, this also works for a downgrade.
@@ -24,7 +24,11 @@ TAKE_A_DUMP = (
 )
 RESTORE_A_DUMP = f"Keep the old image, and the data where it is. Or {TAKE_A_DUMP}."
 _EARLIER = "An earlier version often cannot open the files of a later one."
+_RESTORE_A_BACKUP = "Keep the old image, or restore a backup that the version in the new image can read."
+_EMPTY_THE_CACHE = "Keep the old image, or deploy the cache with a new volume and x-sim: {accept: empty-volume}."
 _CHECK_DOWNGRADE = "Keep the version, unless its manual allows this downgrade. Back up the data in any case."
+#: With this setting, Valkey tries to read a format that it does not know.
+_READS_ANY = "rdb-version-check relaxed"
 
 
 class VersionRisk(NamedTuple):
@@ -42,21 +46,23 @@ def minds_version(role: ServiceRole, container: ContainerSpec) -> bool:
     """Return whether it matters to a service which version wrote its files."""
     if role.store or container.behaviour.upgrade:
         return True
-    # A service that has a database's image, but is no store, is only a client.
+    # A service that has the image of a database or cache, but is no store, is only a client.
     image = known_image(container)
-    return bool(image.upgrade_source) and image.role is not Keeps.DATABASE
+    return bool(image.upgrade_source) and image.role is not Keeps.DATABASE and not image.role.is_cache
 
 
 def version_risk(old: ContainerSpec, new: ContainerSpec) -> VersionRisk | None:
     digest = old.image.partition("@")[2]
     if digest and new.image.endswith(digest):
         return None
-    return risk_since(version_of(old), new) or _possible_downgrade(old, new)
+    return risk_since(version_of(old), new, saves_files(old)) or _possible_downgrade(old, new)
 
 
-def risk_since(before: Version, new: ContainerSpec) -> VersionRisk | None:
-    """Return the risk for files that this version has written."""
+def risk_since(before: Version, new: ContainerSpec, is_saved: bool) -> VersionRisk | None:
+    """Return the risk for files that this version has written. `is_saved` is False if a cache may have none."""
     image, after = known_image(new), version_of(new)
+    if is_saved and (risk := _unknown_format(before, new)):
+        return risk
     if before.program != after.program:
         return _fork_risk({before.program: before, after.program: after})
     if before.is_certain and is_earlier(before.numbers, newest := newest_version(new)):
@@ -84,6 +90,23 @@ def series_of(image: KnownImage, numbers: tuple[int, ...]) -> tuple[int, ...]:
     if not own:
         return numbers[:1]
     return numbers[:2] if len(numbers) > 1 else max(own)
+
+
+def _unknown_format(before: Version, new: ContainerSpec) -> VersionRisk | None:
+    """A version reads the formats that its program has written so far, and those from before the program began."""
+    image, after = known_image(new), version_of(new)
+    numbers = after.numbers if after.is_certain else newest_version(new)
+    is_fork = before.program != after.program  # otherwise, `latest` may be later than the catalogue knows
+    if not (before.is_certain and numbers and (after.is_certain or is_fork)) or _READS_ANY in settings_of(new):
+        return None
+    formats = next((row.formats for row in catalogue() if row.program == before.program), ())
+    written = max((number for since, number in formats if tuple(since) <= (*before.numbers, 0)), default=0)
+    known = [number for since, number in image.formats if not is_earlier(numbers, tuple(since))]
+    if not known or written < known[0] or written in known:
+        return None
+    reason = f"{image.program} {dotted(numbers)} cannot read the files of {before.program} {dotted(before.numbers)}."
+    advice = _RESTORE_A_BACKUP if is_persistent(new) else _EMPTY_THE_CACHE
+    return VersionRisk(reason, advice, is_certain=True, can_use_dump=False)
 
 
 def _fork_risk(versions: dict[str, Version]) -> VersionRisk | None:
@@ -123,7 +146,8 @@ def _possible_downgrade(old: ContainerSpec, new: ContainerSpec) -> VersionRisk |
 
 def _downgrade(image: KnownImage, before: tuple[int, ...], after: tuple[int, ...]) -> VersionRisk | None:
     if image.downgrade and (series_of(image, after) < series_of(image, before) or is_earlier(after[:2], before[:2])):
-        return VersionRisk(image.downgrade, RESTORE_A_DUMP, is_certain=is_earlier(after, before))
+        advice = RESTORE_A_DUMP if image.can_use_dump else _RESTORE_A_BACKUP
+        return VersionRisk(image.downgrade, advice, is_earlier(after, before), image.can_use_dump)
     if is_earlier(after[:2], before[:2]):
         return VersionRisk(_EARLIER, _CHECK_DOWNGRADE, can_use_dump=False)
     first = tuple(image.first_downgrade)
@@ -134,7 +158,7 @@ def _downgrade(image: KnownImage, before: tuple[int, ...], after: tuple[int, ...
 
 
 def _skipped_series(image: KnownImage, before: tuple[int, ...], after: tuple[int, ...]) -> VersionRisk | None:
-    if image.upgrade != "next-series":
+    if image.upgrade != "next-series" or [list(before[:2]), list(after[:2])] in image.shortcuts:
         return None
     is_optional = series_of(image, before) in map(tuple, image.optional_series)
     for series in [*(image.optional_series if is_optional else ()), *image.series] or [(before[0] + 1,)]:

@@ -201,15 +201,52 @@ def test_another_image_is_not_taken_for_a_made_up_release_because_of_its_tag() -
         ("mysql:5.7", "mariadb:10.3", "/var/lib/mysql", "PASS"),
         ("elasticsearch:8.15.0", "elasticsearch:7.17.0", "/usr/share/elasticsearch/data", "FAIL"),
         ("elasticsearch:7.17.0", "elasticsearch:8.15.0", "/usr/share/elasticsearch/data", "PASS"),
+        ("elasticsearch:7.17.0", "elasticsearch:9.1.0", "/usr/share/elasticsearch/data", "FAIL"),
+        ("rabbitmq:3.12", "rabbitmq:4.0", "/var/lib/rabbitmq", "FAIL"),
+        ("rabbitmq:3.13", "rabbitmq:4.0", "/var/lib/rabbitmq", "PASS"),
+        ("redis:7.4", "redis:7.2", "/data", "FAIL"),
+        ("redis:7.4", "valkey/valkey:8", "/data", "FAIL"),
+        ("redis:7.2", "valkey/valkey:8", "/data", "PASS"),
+        ("gitea/gitea:1.22", "gitea/gitea:1.21", "/data", "FAIL"),
+        ("gitea/gitea:1.21", "gitea/gitea:1.22", "/data", "PASS"),
     ],
 )
 def test_files_that_the_makers_rule_out_are_harm(command: Command, old: str, new: str, folder: str, state: str) -> None:
-    write("old.yml", {"db": {"image": old, "volumes": [f"one:{folder}"]}})
-    write("new.yml", {"db": {"image": new, "volumes": [f"one:{folder}"]}})
+    write("old.yml", {"db": {"image": old, "hostname": "db", "volumes": [f"one:{folder}"]}})
+    write("new.yml", {"db": {"image": new, "hostname": "db", "volumes": [f"one:{folder}"]}})
 
     lines = ("run old.yml --deploy new.yml@20s", "plan new.yml --from old.yml")
 
     assert [ask(command, f"{line} {ONE_NODE}")["state"] for line in lines] == [state, state]
+
+
+def test_a_cache_can_go_back_to_an_earlier_format_on_a_new_volume(command: Command) -> None:
+    write("old.yml", {"kv": {"image": "redis:7.4", "volumes": ["one:/data"]}})
+    write("new.yml", {"kv": {"image": "redis:7.2", "volumes": ["two:/data"], "x-sim": {"accept": "empty-volume"}}})
+
+    lines = ("run old.yml --deploy new.yml@20s", "plan new.yml --from old.yml")
+
+    assert [ask(command, f"{line} {ONE_NODE}")["state"] for line in lines] == ["PASS", "PASS"]
+
+
+def test_a_client_of_a_cache_does_not_mind_the_format_of_its_files(command: Command) -> None:
+    client = {"command": "redis-cli -h kv monitor", "volumes": ["one:/data"]}
+    write("old.yml", {"watch": client | {"image": "redis:7.4"}})
+    write("new.yml", {"watch": client | {"image": "redis:7.2"}})
+
+    lines = ("run old.yml --deploy new.yml@20s", "plan new.yml --from old.yml")
+
+    assert [ask(command, f"{line} {ONE_NODE}")["state"] for line in lines] == ["PASS", "PASS"]
+
+
+def test_a_rabbitmq_with_a_new_host_name_does_not_meet_its_old_files(command: Command) -> None:
+    queue = {"volumes": ["one:/var/lib/rabbitmq"], "x-sim": {"accept": "empty-volume"}}
+    write("old.yml", {"queue": queue | {"image": "rabbitmq:3.12"}})
+    write("new.yml", {"queue": queue | {"image": "rabbitmq:4.0"}})
+
+    lines = ("run old.yml --deploy new.yml@20s", "plan new.yml --from old.yml")
+
+    assert [ask(command, f"{line} {ONE_NODE}")["state"] for line in lines] == ["PASS", "PASS"]
 
 
 @pytest.mark.parametrize(("x_sim", "state"), [({}, "UNKNOWN"), ({"accept": "no-start"}, "PASS")])

@@ -169,7 +169,7 @@ def test_no_advice_removes_the_old_version_before_its_dump(plan: PlanChange) -> 
         ("redis:7.2.4", "acme/redis:7.2.4", "/data", "not checked"),
         ("redis:7.2.4", "docker.io/library/redis:7.2.5", "/data", ""),
         ("getmeili/meilisearch:v1.42.0", "getmeili/meilisearch:v1.42.1", "/meili_data", "not checked"),
-        ("redis:8", "redis:7.2", "/data", "warning"),
+        ("redis:8", "redis:7.4", "/data", "warning"),
         ("postgres:16.4", "postgres:16.2", DATA, ""),
         ("postgres:16.2-alpine", "postgres:16.4-alpine", DATA, ""),
         ("postgres:16-bullseye", "postgres:16-trixie", DATA, "not checked"),

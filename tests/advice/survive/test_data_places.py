@@ -146,6 +146,14 @@ def test_a_damaged_record_is_refused(places: Any, capfd: pytest.CaptureFixture[s
     assert "is not a baseline of survive" in capfd.readouterr().err
 
 
+@pytest.mark.parametrize(("tag", "problems"), [("7.2", 1), ("7.4", 0)])
+def test_a_baseline_notices_a_redis_that_cannot_read_the_recorded_format(tag: str, problems: int) -> None:
+    durable = db("one:/data") | {"command": "--appendonly yes"}
+    old, new = (only(durable | {"image": f"redis:{each}"}) for each in ("8.0", tag))
+
+    assert len(moves(old, new)) == problems
+
+
 def test_another_major_version_of_postgres_is_no_problem_without_old_data_or_replicas() -> None:
     def postgres(major: int, mount: str = "one:/var/lib/postgresql/data", **deploy: Any) -> dict[str, Any]:
         return only(db(mount, **deploy) | {"image": f"postgres:{major}"})

@@ -97,7 +97,40 @@ def basis(old: str, new: str, **stated: Any) -> str | None:
         ("mongo", "7.0", "6.0", ERROR),
         ("mongo", "latest", "7.0", WARNING),
         ("redis", "6.2", "8.0", NONE),
-        ("redis", "7.4", "7.2", WARNING),
+        ("redis", "7.4", "7.2", ERROR),
+        ("redis", "7", "6", ERROR),
+        ("redis", "8", "7.2", ERROR),
+        ("redis", "8", "7", WARNING),  # 8.0 has the format of 7.4
+        ("redis", "8.6", "7", ERROR),
+        ("redis", "7", "7.2", NONE),
+        ("redis", "6.2", "5.0", WARNING),
+        ("redis", "8.12", "latest", NONE),
+        ("valkey/valkey", "9.0", "8.1", ERROR),
+        ("valkey/valkey", "8.1", "7.2", WARNING),
+        ("valkey/valkey", "8.1", "9.2", NONE),
+        ("elasticsearch", "7.11.2", "8.0.0", ERROR),
+        ("elasticsearch", "7.17.0", "8.19.1", NONE),
+        ("elasticsearch", "7.17.0", "9.1.0", ERROR),
+        ("elasticsearch", "8.18.0", "9.0.3", NONE),
+        ("elasticsearch", "8.18.0", "9.1.0", ERROR),
+        ("elasticsearch", "8.19.0", "9.4.0", NONE),
+        ("elasticsearch", "8.1.0", "8.19.0", NONE),
+        ("elasticsearch", "6.8.0", "7.17.0", NONE),
+        ("elasticsearch", "5.6.16", "7.10.0", ERROR),
+        ("opensearchproject/opensearch", "1.3.0", "3.0.0", ERROR),
+        ("opensearchproject/opensearch", "1.3.0", "2.19.0", NONE),
+        ("opensearchproject/opensearch", "2.19.0", "2.11.0", ERROR),
+        ("rabbitmq", "3.10.8", "3.12.3-management", ERROR),
+        ("rabbitmq", "3.12", "4.0", ERROR),
+        ("rabbitmq", "3.13", "4.2", NONE),
+        ("rabbitmq", "3-management", "4.1-management", NONE),
+        ("rabbitmq", "3.13", "4", ERROR),
+        ("rabbitmq", "4.2", "5.0", NONE),
+        ("rabbitmq", "4.3", "5.0", NONE),
+        ("rabbitmq", "4.3", "4", NONE),
+        ("gitea/gitea", "1.22.3", "1.21.11", ERROR),
+        ("gitea/gitea", "1.22.3", "1.22.1", NONE),
+        ("gitea/gitea", "1.19", "1.25", NONE),
         ("redis", "7.2.5", "7.2.4", NONE),
         ("example/own", "2.0", "1.0", NONE),
     ],
@@ -114,6 +147,13 @@ def test_another_tag_follows_the_policy(name: str, old: str, new: str, expected:
         ("mysql:5.7", "mariadb:11.4", WARNING),
         ("mysql:8.0", "mariadb:11.4", ERROR),
         ("mariadb:11.4", "percona:8.0", ERROR),
+        ("redis:7.2", "valkey/valkey:8", NONE),
+        ("redis:6", "valkey/valkey:9.2", NONE),
+        ("redis:7", "valkey/valkey:8", NONE),  # it may still run 7.2
+        ("redis:7.4", "valkey/valkey:8", ERROR),
+        ("redis:8", "valkey/valkey:latest", ERROR),
+        ("valkey/valkey:8", "redis:7.4", NONE),
+        ("valkey/valkey:9", "redis:8", ERROR),
         ("confluentinc/cp-kafka:7.6.0", "apache/kafka:3.8.0", NONE),
     ],
 )
@@ -140,3 +180,21 @@ def test_images_of_one_program_share_its_policy(old: str, new: str, expected: st
 )
 def test_x_sim_gives_a_policy_to_any_image(stated: dict[str, str], old: str, new: str, expected: str | None) -> None:
     assert basis(f"example/own:{old}", f"example/own:{new}", **stated) == expected
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        ("--requirepass word", "", ERROR),
+        ("--save '' --appendonly yes", "", ERROR),
+        ("--save ''", "", WARNING),
+        ("/etc/valkey.conf", "", WARNING),
+        ("", "--rdb-version-check relaxed", WARNING),
+    ],
+)
+def test_an_unknown_format_is_an_error_only_if_it_is_saved_and_checked(old: str, new: str, expected: str) -> None:
+    before = ContainerSpec("valkey/valkey:9.0", args=tuple(old.split()))
+
+    risk = version_risk(before, ContainerSpec("valkey/valkey:8.1", args=tuple(new.split())))
+
+    assert risk and (risk.basis, risk.can_use_dump) == (expected, False)
