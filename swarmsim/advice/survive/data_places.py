@@ -177,6 +177,8 @@ def _other_major(new: _Locator, old: DataPlace) -> Iterator[ServiceProblem]:
     has_same_image = old.program is not None and old.program.version == new.layout.version
     if old.written_by is None or has_same_image or new.replicas == 0 or not new.place.mounts:
         return
+    if new.layout.program is not None and new.layout.program.node_name == RANDOM_NAME:
+        return  # it never meets its old files
     risk = risk_since(old.written_by, new.container, saves_files(new.container))
     if risk is None or not (risk.can_use_dump or risk.is_certain):
         return

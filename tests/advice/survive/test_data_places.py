@@ -154,6 +154,14 @@ def test_a_baseline_notices_a_redis_that_cannot_read_the_recorded_format(tag: st
     assert len(moves(old, new)) == problems
 
 
+@pytest.mark.parametrize(("keys", "problems"), [({"hostname": "queue"}, 1), ({}, 0)])
+def test_a_baseline_blames_the_version_of_rabbitmq_only_if_its_name_stays(keys: dict[str, str], problems: int) -> None:
+    queue = db("one:/var/lib/rabbitmq") | keys
+    old, new = (only(queue | {"image": f"rabbitmq:{tag}"}) for tag in ("3.12", "4.0"))
+
+    assert len(moves(old, new)) == problems
+
+
 def test_another_major_version_of_postgres_is_no_problem_without_old_data_or_replicas() -> None:
     def postgres(major: int, mount: str = "one:/var/lib/postgresql/data", **deploy: Any) -> dict[str, Any]:
         return only(db(mount, **deploy) | {"image": f"postgres:{major}"})
