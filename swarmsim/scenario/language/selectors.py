@@ -266,8 +266,11 @@ class KnownNames:
                 raise ValueError(f"the cluster has no {text}")
             return NodeGroup(text, tuple(names))
         if "=" in text:
-            key, _, value = (part.strip() for part in text.partition("="))
-            names = [n for n in self.names if self.labels.get(n, {}).get(key) == value]
+            key, value = re.split(r"\s*==?\s*", text.removeprefix("node.labels."), maxsplit=1)  # also as a constraint
+            if key == "node.role" and f"{value}s" in GROUPS:
+                return self.group(f"{value}s")
+            properties = {n: {"node.hostname": n, **self.labels.get(n, {})} for n in self.names}
+            names = [n for n in self.names if properties[n].get(key) == value]
             if not names:
                 labels = sorted({f"{k}={v}" for node in self.labels.values() for k, v in node.items()})
                 hint = f"the labels are {format_names(labels)}" if labels else "no node has a label"
