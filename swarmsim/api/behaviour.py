@@ -12,7 +12,7 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from swarmsim.text import closest_match, describe_value, misspelled_names, quoted_number_error, suggest
-from .findings import Category, Cause, WorkloadRole, read_accepted, read_role
+from .findings import ACCEPTABLE, ENTRY_POINT_PATTERN, WorkloadRole, read_accepted, read_role
 from .image_names import split_tag
 from .specs import DEFAULT_BEHAVIOUR, DurationRange
 from .values import Micros, format_duration, parse_duration, parse_duration_range, parse_size
@@ -299,7 +299,7 @@ class Setting(NamedTuple):
 DURATIONS_SCHEMA = {"title": "duration or range", "type": "string", "examples": ["5s", "1s..3s"]}
 _DURATIONS_OR_NEVER = {**DURATIONS_SCHEMA, "title": "duration, range or `never`"}
 _EXIT_CODE = {"type": "integer", "minimum": 0, "maximum": _MAX_EXIT_CODE}
-_FINDINGS = {"enum": [*map(str, Category), *map(str, Cause)]}
+_FINDINGS = {"anyOf": [{"enum": list(ACCEPTABLE)}, {"type": "string", "pattern": ENTRY_POINT_PATTERN}]}
 _STRINGS = {"type": ["string", "array"], "items": {"type": "string"}}
 _PATHS_BY_NODE = {"type": "object", "additionalProperties": _STRINGS}
 
@@ -419,7 +419,8 @@ SETTINGS = {
     "accept": Setting(
         read_accepted,
         {"title": "string or list", "anyOf": [_FINDINGS, {"type": "array", "items": _FINDINGS}]},
-        "The harm and the findings that the service can live with, by cause or category.",
+        "The harm and the findings that the service can live with, by cause or category. A lost protection can "
+        "also be named by its key, and an entry point as in `port 80` or `route shop.example.com/api`.",
     ),
     "role": Setting(
         read_role, {"enum": list(map(str, WorkloadRole))}, "The kind of service. By default, the role is inferred."

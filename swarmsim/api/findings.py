@@ -3,6 +3,7 @@
 A service names them in `x-sim`: `accept` tolerates findings, and `role` declares a service's role.
 """
 
+import re
 from collections.abc import Container
 from enum import StrEnum
 from typing import Any
@@ -68,6 +69,9 @@ class Cause(StrEnum):
     JOB_REPEATS = "job-repeats", Category.OUTAGE, "a job is restarted forever"
     NO_HEALTHCHECK = "no-healthcheck", Category.OUTAGE, "no health check in the file"
     PROTECTION_LOST = "protection-lost", Category.OUTAGE, "a setting that protected it is gone or weaker"
+    ENTRY_POINT_LOST = "entry-point-lost", Category.OUTAGE, "a port or a route no longer answers"
+    LONGER_OUTAGE = "longer-outage", Category.OUTAGE, "a failure case takes longer than in the baseline"
+    ASSUMED_TIMES = "assumed-times", Category.OUTAGE, "the limit is met only with assumed times"
     DATA_MOVED = "data-moved", Category.DATA, "the data is in another place than in the baseline"
     EMPTY_VOLUME = "empty-volume", Category.DATA, "a new task starts empty"
     SPLIT_DATA = "split-data", Category.DATA, "each node has a database of its own"
@@ -84,13 +88,26 @@ class Cause(StrEnum):
     SLOW_ROLLBACK = "slow-rollback", Category.RELEASE, "outage before the rollback"
 
 
+#: The causes that compare a stack with its earlier version.
+LOSSES = (Cause.PROTECTION_LOST, Cause.ENTRY_POINT_LOST)
+#: The keys of a service whose weakening is a lost protection (see `advice/findings/protections.py`).
+PROTECTIVE_KEYS = (
+    "healthcheck", "healthcheck.interval", "healthcheck.timeout", "healthcheck.retries", "stop_grace_period",
+    "deploy.replicas", "deploy.placement.preferences", "deploy.placement.max_replicas_per_node",
+    "deploy.placement.constraints", "deploy.restart_policy.condition", "deploy.restart_policy.max_attempts",
+    "deploy.update_config.order", "deploy.update_config.parallelism", "deploy.update_config.delay",
+    "deploy.update_config.monitor", "deploy.update_config.failure_action",
+)  # fmt: skip
+ACCEPTABLE = (*map(str, Category), *map(str, Cause), *PROTECTIVE_KEYS)
+ENTRY_POINT_PATTERN = r"^(port \d+(/(udp|sctp))?|route( \S+)?)$"
+
+
 def read_accepted(value: Any) -> tuple[str, ...]:
-    """Parse `x-sim: {accept: ...}`: the categories or causes of the findings that a service tolerates."""
+    """Parse `x-sim: {accept: ...}`: categories, causes, and the settings and entry points that may be lost."""
     names = value if isinstance(value, list | tuple) else [value]
-    known = [*map(str, Category), *map(str, Cause)]
     for name in names:
-        if name not in known:
-            hint = suggest(str(name), known, "write outage, data, release, or a cause from --all")
+        if name not in ACCEPTABLE and not re.match(ENTRY_POINT_PATTERN, str(name)):
+            hint = suggest(str(name), ACCEPTABLE, "write outage, data, release, or a cause from --all")
             raise ValueError(f"{describe_value(name)} is not a category or cause of findings; {hint}")
     return tuple(names)
 

@@ -51,7 +51,7 @@ def shrunk_failure() -> None:
 CALLS = {
     worker_crash: 68_282,
     stack_loses_its_leader: 132_697,
-    seed_of_test: 68_405,
+    seed_of_test: 68_235,
     generated_runs: 539_598,
     shrunk_failure: 523_574,
 }

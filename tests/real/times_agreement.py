@@ -1,6 +1,6 @@
 """Scores the times that `plan` and `survive` predict from a dump against the recordings of `times.py`.
 
-    python -m tests.real.times_agreement [--summary] [FILE]
+    python -m tests.real.times_agreement [--summary] [--assumed] [FILE]
 
 It needs no Docker. It runs swarmsim as a command in a temporary folder, so `PYTHONPATH` can select another release.
 
@@ -16,6 +16,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -24,6 +25,8 @@ RECORDINGS = Path(__file__).with_name("times.json.gz")
 LIMITS = (5, 10, 20, 30, 45, 60, 90)
 #: A shorter real time, in seconds, need not be predicted. One late answer to the client is enough to cause it.
 NOISE = 1.0
+#: The starting points of a plan with measured times, and of one with assumed times.
+FROM_DUMP, FROM_FILE = ("--from", "dump.json"), ("--from", "old.yml", "--managers", "1", "--workers", "2")
 
 #: Runs swarmsim with these arguments in a folder.
 Runner = Callable[[Path, Sequence[str]], subprocess.CompletedProcess[str]]
@@ -95,8 +98,8 @@ def service_times(stack: str, service: str, real: Any, predicted: Any) -> Iterat
         yield Time(stack, f"{service} {expected}", real[expected], None)
 
 
-def _score_deploy(name: str, recording: Any, run: Runner, folder: Path) -> Score:
-    plan = ("plan", "new.yml", "--from", "dump.json", "--stack", recording["stack"], "--resolve-image", "never")
+def _score_deploy(name: str, recording: Any, run: Runner, folder: Path, start: Sequence[str] = FROM_DUMP) -> Score:
+    plan = ("plan", "new.yml", *start, "--stack", recording["stack"], "--resolve-image", "never")
     _swarmsim(run, folder, *plan, "--json", "plan.json")
     report = json.loads((folder / "plan.json").read_text(encoding="utf-8"))
     times = [Time(name, "duration", recording["duration"], report["duration"])]
@@ -121,12 +124,12 @@ def _score_crash(name: str, recording: Any, run: Runner, folder: Path) -> Score:
     return Score(times, [])
 
 
-def score(recordings: dict[str, Any], run: Runner = in_subprocess) -> Score:
+def score(recordings: dict[str, Any], run: Runner = in_subprocess, start: Sequence[str] = FROM_DUMP) -> Score:
     total = Score([], [])
     for name, recording in recordings.items():
         with tempfile.TemporaryDirectory() as temporary:
             write_files(recording, Path(temporary))
-            score_event = _score_deploy if recording["event"] == "deploy" else _score_crash
+            score_event = partial(_score_deploy, start=start) if recording["event"] == "deploy" else _score_crash
             times, limits = score_event(name, recording, run, Path(temporary))
         total.times.extend(times)
         total.limits.extend(limits)
@@ -165,9 +168,13 @@ def main(arguments: Sequence[str]) -> None:
     parser = argparse.ArgumentParser(prog="python -m tests.real.times_agreement", description="Score the recordings.")
     parser.add_argument("file", nargs="?", type=Path, default=RECORDINGS, help="the recordings of tests.real.times")
     parser.add_argument("--summary", action="store_true", help="print only the totals, and none of the real times")
+    parser.add_argument("--assumed", action="store_true", help="plan the deploys from the old file, without a dump")
     options = parser.parse_args(arguments)
     print(f"Scoring {_swarmsim_folder()}", flush=True)
-    result = score(load(options.file))
+    recordings = {
+        name: own for name, own in load(options.file).items() if own["event"] == "deploy" or not options.assumed
+    }
+    result = score(recordings, start=FROM_FILE if options.assumed else FROM_DUMP)
     if not options.summary:
         print(*details(result), sep="\n")
     print(*totals(result), sep="\n")

@@ -70,6 +70,10 @@ DEPLOYS = {
     "port-moves": changed("warning", HOST_PORT, RESTART, "--managers 1 --workers 1"),
     "downtime": changed("error", PORT, RESTART, f"{ONE_NODE} --max-downtime 100ms"),
     "protection-lost": Deploy("warning", {"app": on(replicas=2)}, {"app": on(replicas=1)}),
+    "entry-point-lost": Deploy("warning", {"app": {"ports": ["80:80"]}}, {"app": {}}),
+    "assumed-times": Deploy(
+        "error", {"app": {"stop_grace_period": "1m"}}, {"app": {"image": "app:2"}}, "--max-downtime 20s"
+    ),
     "mixed-versions": Deploy(
         "warning", {"api": {}, "web": {}}, {"api": {"image": "api:2", "x-sim": CRASHES}, "web": {"image": "web:2"}}
     ),

@@ -5,7 +5,7 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from swarmsim.api.findings import Cause
+from swarmsim.api.findings import LOSSES, Cause
 from tests.advice.survive.conftest import STATELESS, Survive, on
 from tests.advice.why.dumps import save_dump
 from tests.support.command import Command
@@ -81,6 +81,7 @@ CASES = {
         on(WORKER, replicas=2),
     ),
     Cause.STOP_FIRST: app(f"{ONE} --failure update", PUBLIC),
+    Cause.ASSUMED_TIMES: Case({"app": {"stop_grace_period": "1m"}}, f"{ONE} --failure update --within 20s"),
     Cause.SLOW_RECOVERY: app(
         f"{ONE} --failure update --within 5s",
         on(replicas=2),
@@ -121,7 +122,7 @@ CASES = {
     Cause.SLOW_ROLLBACK: app(f"{ONE} --failure broken-image", PUBLIC, on(update_config=ROLLBACK)),
 }
 #: These need an earlier command, and have the tests at the end of this file.
-TWO_STEPS = (Cause.ALREADY_BROKEN, Cause.DATA_MOVED, Cause.PROTECTION_LOST)
+TWO_STEPS = (Cause.ALREADY_BROKEN, Cause.DATA_MOVED, *LOSSES, Cause.LONGER_OUTAGE)
 
 
 @pytest.mark.usefixtures("stopped_clock")

@@ -67,7 +67,11 @@ WORSE = """\
 A [baseline](../survive.md#fail-only-for-what-is-new) fails for new and worse findings. A finding is worse if, for
 example, it has become an error, an ordinary update now causes it, or its outage is
 [noticeably longer](metrics.md#baselines-and-comparisons). An outage that is no error must also show with three of
-four further seeds. Recording tries those too, so it takes longer. A new service fails only for errors."""
+four further seeds. Recording tries those too, so it takes longer. A new service fails only for errors.
+
+Each kind of failure case is also compared by itself, with what a service inherits through `needs` left out. It fails
+as `longer-outage` if it takes half as long again, plus 5 s. The time degraded counts only outside updates, and only if
+the service has the same replicas and still has or lacks a health check."""
 
 PROTECTIONS = """\
 ## Lost protections
@@ -77,8 +81,11 @@ defaults, and report `protection-lost`:
 
 | setting | lost if |
 |---|---|
-| `healthcheck`, `preferences` | it is removed or disabled |
-| `replicas` | several become one, except for a singleton, or a database or cache that is no cluster |
+| `healthcheck` | it is removed or disabled, even if it is the image's own |
+| `interval`, `timeout`, `retries` | a hang takes over twice as long to notice: `retries` × (`interval` + `timeout`) |
+| `stop_grace_period` | it is lowered, and is shorter than the given or measured stop |
+| `preferences` | it is removed, or named a label of your nodes and now names one that none has |
+| `replicas` | it becomes 0, or becomes 1 except for a singleton, or a database or cache that is no cluster |
 | `max_replicas_per_node` | all replicas may now share a node |
 | `constraints` | a service with local data may now run on another node |
 | `restart_policy` | `any` → `on-failure` → `none`, or `max_attempts` is new or lower |
@@ -87,10 +94,20 @@ defaults, and report `protection-lost`:
 | `delay`, `monitor` of an update | it is shorter |
 | `failure_action` | `rollback` → `pause` → `continue` |
 
-Jobs, services that are removed or scaled to 0, and a change to `global` lose nothing. Nor does a change that
+Jobs, removed services and a change to `global` lose nothing. Nor does a change that
 swarmsim advises, such as `stop-first` for a database, or that of a setting without an effect, such as `delay` with one
-replica. `x-sim: {accept: protection-lost}` accepts every row for a
-service."""
+replica. `x-sim: {accept: deploy.replicas}` accepts one setting, and `accept: protection-lost` all of them.
+
+## Lost entry points
+
+Both also compare each published port, and each host and path of a route. They report `entry-point-lost` if the port is
+closed, the route is gone, or its service is removed or scaled to 0. Another service may take it over.
+
+`x-sim: {accept: ["port 80", "route shop.example.com/api"]}` accepts those two. For a service that has left the file,
+write that at the top level. Such a service keeps answering without `--prune`, so `plan` then counts it only with
+`--fail-on`.
+
+A baseline from before 0.14.0 has only the first route and the first two ports of a service, and no port of a proxy."""
 
 PRESENT_STATE = """\
 ## A swarm's present state

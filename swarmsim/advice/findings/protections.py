@@ -3,18 +3,22 @@
 A baseline records them and gets committed, so they are only numbers, Docker's keywords and yes-or-no facts.
 """
 
+import re
 from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import Any, NamedTuple
 
 from swarmsim.api.findings import Cause, WorkloadRole
+from swarmsim.api.health import DEFAULT_INTERVAL, DEFAULT_RETRIES, DEFAULT_TIMEOUT, health_check
 from swarmsim.api.specs import DEFAULT_MONITOR, NO_RESOURCES, Resources
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.scenario.workload.data_layout import data_layout
 from swarmsim.scenario.workload.data_risks import RiskKind, data_risks
 from swarmsim.scenario.workload.facts import ServiceFacts
-from swarmsim.scenario.workload.roles import roles
-from swarmsim.text import Predicate, count_of
+from swarmsim.scenario.workload.proxies import routes_of
+from swarmsim.scenario.workload.roles import ASKS_FOR_ONE, roles
+from swarmsim.scenario.workload.times import ContainerTimes
+from swarmsim.text import Predicate, count_of, format_length
 
 CONSTRAINTS = "deploy.placement.constraints"
 ORDER, PARALLELISM = "deploy.update_config.order", "deploy.update_config.parallelism"
@@ -39,6 +43,17 @@ class Settings(NamedTuple):
     delay: Micros
     monitor: Micros
     failure_action: str
+    # A baseline from before 0.14.0 lacks the rest. With these defaults, nothing counts as lost.
+    disables_healthcheck: bool = True
+    interval: Micros = 0  # like `timeout` and `retries`, 0 if no health check is known
+    timeout: Micros = 0
+    retries: int = 0
+    given_labels: int = 0  # how many preferences name a label of the user's own nodes
+    stop_grace_period: Micros = 0
+
+    @property
+    def time_to_notice_a_hang(self) -> Micros:
+        return self.retries * (self.interval + self.timeout)
 
     @classmethod
     def of(cls, facts: ServiceFacts) -> Settings | None:
@@ -46,6 +61,9 @@ class Settings(NamedTuple):
         if facts.is_job or roles(facts.scenario)[facts.name].role is WorkloadRole.JOB:
             return None
         labels = ("node.labels.", "engine.labels.")
+        check = facts.container.healthcheck or health_check(facts.container)  # without a test, it adjusts the image's
+        is_disabled = check is not None and check.test[:1] == ("NONE",)
+        check = None if is_disabled else check
         return cls(
             healthcheck=facts.has_healthcheck,
             preferences=sum(text.lower().startswith(labels) for text in facts.placement.preferences),
@@ -61,12 +79,19 @@ class Settings(NamedTuple):
             delay=facts.update.delay,
             monitor=facts.update.monitor or DEFAULT_MONITOR,
             failure_action=_keyword(facts.update.failure_action),
+            disables_healthcheck=is_disabled,
+            interval=check.interval or DEFAULT_INTERVAL if check else 0,
+            timeout=check.timeout or DEFAULT_TIMEOUT if check else 0,
+            retries=check.retries or DEFAULT_RETRIES if check else 0,
+            given_labels=sum(_is_given_label(facts, text) for text in facts.placement.preferences),
+            stop_grace_period=facts.container.stop_grace,
         )
 
     @classmethod
     def from_json(cls, keys: Mapping[str, Any]) -> Settings:
         """Read the result of `_asdict`. Other data raises `LookupError`, `TypeError` or `ValueError`."""
         keywords = {"condition": _CONDITIONS, "failure_action": _ACTIONS, "order": ("stop-first", "start-first")}
+        keys = {**cls._field_defaults, **keys}
         for name in cls._fields:
             if not (keys[name] in keywords[name] if name in keywords else isinstance(keys[name], int)):
                 raise ValueError(f"`{name}` has an invalid value")
@@ -75,6 +100,14 @@ class Settings(NamedTuple):
 
 def _keyword(value: Enum) -> str:
     return value.name.lower().replace("_", "-")
+
+
+def _is_given_label(facts: ServiceFacts, preference: str) -> bool:
+    """An assumed cluster gets each label that a preference names, so such a label shows nothing."""
+    owner, _, label = preference.partition(".labels.")
+    hosts = facts.scenario.hosts
+    is_on_a_node = any(label in (host.labels if owner.lower() == "node" else host.engine_labels) for host in hosts)
+    return is_on_a_node and not re.search(rf"[:.,]{re.escape(label)}=", " ".join(facts.scenario.assumed))
 
 
 class Protection(NamedTuple):
@@ -90,26 +123,38 @@ class Loss(NamedTuple):
     key: str
     predicate: Predicate
     change: str  # such as `deploy.replicas: 3 → 1`
+    is_accepted: bool
 
 
 def lost_protections(old: Settings | None, facts: ServiceFacts) -> list[Loss]:
     """Return what a service has lost since it had the `old` settings."""
     new = Settings.of(facts)
-    if old is None or new is None or facts.replicas == 0:
+    if old is None or new is None:
         return []
-    lost = (row for row in PROTECTIONS if row.is_weaker(old, new) and row.is_useful(facts))
-    return [Loss(row.key, row.predicate, f"{row.key}: {row.show(old)} → {row.show(new)}") for row in lost]
+    rows = (_LAST_REPLICA,) if facts.replicas == 0 else PROTECTIONS
+    lost = {row.key: row for row in rows if row.is_weaker(old, new) and row.is_useful(facts)}
+    accepted = lost if facts.accepts(Cause.PROTECTION_LOST) else facts.container.behaviour.accept
+    return [
+        Loss(key, row.predicate, f"{key}: {row.show(old)} → {row.show(new)}", key in accepted)
+        for key, row in lost.items()
+    ]
+
+
+def _is_singleton(facts: ServiceFacts) -> bool:
+    """A role that is guessed from the very settings which have changed excuses nothing."""
+    role = roles(facts.scenario)[facts.name]
+    return role.role is WorkloadRole.SINGLETON and role.reason != ASKS_FOR_ONE
 
 
 def _may_have_replicas(facts: ServiceFacts) -> bool:
     role = roles(facts.scenario)[facts.name]
-    runs_once = (role.role is WorkloadRole.SINGLETON and role.runs_alone) or (role.needs_one_writer and not role.group)
+    runs_once = (_is_singleton(facts) and role.runs_alone) or (role.needs_one_writer and not role.group)
     return facts.replicas is not None and not runs_once
 
 
 def _may_start_first(facts: ServiceFacts) -> bool:
     role = roles(facts.scenario)[facts.name]
-    runs_once = role.role in (WorkloadRole.STATEFUL, WorkloadRole.SINGLETON, WorkloadRole.MEMBER)
+    runs_once = role.role in (WorkloadRole.STATEFUL, WorkloadRole.MEMBER) or _is_singleton(facts)
     is_full = not facts.has_spare_room or (facts.capacity is not None and facts.scenario.is_size_assumed)
     return not (runs_once or is_full or facts.has_host_port or facts.uses_host_network or _lacks_resources(facts))
 
@@ -150,12 +195,48 @@ def _no_longer(singular: str, plural: str, rest: str) -> Predicate:
     return Predicate(f"no longer {singular}", f"no longer {plural}", rest)
 
 
+def _slower_check(key: str, show: Callable[[int], object]) -> Protection:
+    return Protection(
+        f"healthcheck.{key}",
+        Predicate("now takes", "now take", "more than twice as long to notice a hang"),
+        lambda own: f"{show(getattr(own, key))} (up to {format_length(own.time_to_notice_a_hang)} in all)",
+        lambda old, new: (
+            0 < 2 * old.time_to_notice_a_hang < new.time_to_notice_a_hang and getattr(new, key) > getattr(old, key)
+        ),
+    )
+
+
+def _is_cut_short(facts: ServiceFacts) -> bool:
+    times = ContainerTimes.of(facts.scenario, facts.name)
+    return times.may_be_killed and not times.never_stops
+
+
+#: All that a service loses if it is scaled to 0. One with a port or a route loses its entry points instead.
+_LAST_REPLICA = Protection(
+    "deploy.replicas",
+    _no_longer("has", "have", "any replica"),
+    lambda own: own.replicas,
+    lambda old, new: old.replicas > 0,
+    lambda facts: not (facts.spec.ports or any(routes_of(facts.spec))),
+)
 PROTECTIONS = (
     Protection(
         "healthcheck",
         _no_longer("has", "have", "a health check"),
-        lambda own: "enabled" if own.healthcheck else "none",
-        lambda old, new: old.healthcheck and not new.healthcheck,
+        lambda own: "enabled" if own.healthcheck else "disabled" if own.disables_healthcheck else "the image's, if any",
+        lambda old, new: (
+            (old.healthcheck and not new.healthcheck) or (new.disables_healthcheck and not old.disables_healthcheck)
+        ),
+    ),
+    _slower_check("interval", format_duration),
+    _slower_check("timeout", format_duration),
+    _slower_check("retries", str),
+    Protection(
+        "stop_grace_period",
+        Predicate("is now killed before it has", "are now killed before they have", "shut down"),
+        lambda own: format_duration(own.stop_grace_period),
+        lambda old, new: new.stop_grace_period < old.stop_grace_period,
+        _is_cut_short,
     ),
     Protection(
         "deploy.replicas",
@@ -165,6 +246,13 @@ PROTECTIONS = (
         _may_have_replicas,
     ),
     Protection(
+        "deploy.placement.preferences",
+        Predicate("now spreads its", "now spread their", "replicas by a label that no node has"),
+        lambda own: f"{count_of(own.given_labels, 'label')} of your nodes",
+        lambda old, new: new.given_labels < old.given_labels and min(old.replicas, new.replicas) > 1,
+        lambda facts: facts.replicas is not None,
+    ),
+    Protection(  # of two rows with one key, the later one is reported
         "deploy.placement.preferences",
         _no_longer("spreads its", "spread their", "replicas by a label"),
         lambda own: count_of(own.preferences, "label"),

@@ -14,6 +14,7 @@ A plan compares the running specs with those that Docker's client would send, an
     client_exit.py    predicts how Docker's own client ends for a service, and `client.py` reports that for the stack
     planner.py        puts the comparison and the simulations together as a `Plan`
     findings.py       turns a plan into errors and warnings; `data.py`, `writers.py` and `ignored.py` add theirs
+    losses.py         adds the lost protections and entry points, and applies `--fail-on`
     harms.py          adds the lasting harm of the simulated deploys that no other finding states
     data_use.py       adds the findings about a store that finds its data, but cannot use it
     times.py          adds the findings about slow containers and assumed times

@@ -1,12 +1,10 @@
-"""Reports the calls that are broken after a deploy (see `workload/calls.py`), and the routes that it ends."""
+"""Reports the calls that are broken after a deploy (see `workload/calls.py`)."""
 
 from collections.abc import Iterator
 
 from swarmsim.advice.findings.finding import Basis, Finding, Level
 from swarmsim.scenario.workload.calls import BrokenCall, Severity, Via
-from swarmsim.scenario.workload.proxies import addresses_in
 from swarmsim.scenario.workload.unrouted import OLD_TRAEFIK
-from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import as_sentence, capitalize_first
 from .locations import about
 from .planner import Plan
@@ -16,8 +14,13 @@ def call_findings(plan: Plan) -> Iterator[Finding]:
     after = plan.calls_after
     broken = list(after.broken_since([plan.calls_before])) if after.broken else []
     yield from filter(None, (_finding(plan, each) for each in broken))
-    certain = {each.call.callee for each in broken if each.call.via is Via.ROUTE and not each.flaw.doubt}
-    yield from _ended_routes(plan, certain)
+
+
+def certainly_unrouted(plan: Plan) -> set[str]:
+    """Return the services for which `call_findings` states, without a doubt, that they get no route."""
+    return {
+        call.callee for call, each in plan.calls_after.broken.items() if call.via is Via.ROUTE and not each.flaw.doubt
+    }
 
 
 def _finding(plan: Plan, broken: BrokenCall) -> Finding | None:
@@ -32,7 +35,7 @@ def _finding(plan: Plan, broken: BrokenCall) -> Finding | None:
     name = next((name for name in involved if name in plan.sent and not plan.is_held_back(name)), "")
     if not name:
         return None
-    hide = VariableMask(plan.versions, in_every_key=True).apply
+    hide = plan.hide_every_variable
     predicate = flaw.predicate._replace(rest=hide(flaw.predicate.rest))
     message = predicate if name == call.service else predicate.about([plan.short_name(call.service)])
     own = plan.short_name(call.service)
@@ -53,16 +56,3 @@ def _finding(plan: Plan, broken: BrokenCall) -> Finding | None:
         is_doubt=level == "error" and severity is Severity.DOUBT,
         basis=Basis.NOT_KNOWN if flaw.doubt else Basis.DOCKER if call.via is Via.NEEDS else Basis.CATALOGUE,
     )
-
-
-def _ended_routes(plan: Plan, reported: set[str]) -> Iterator[Finding]:
-    for route in (route for route in plan.ended_routes if not (route.obstacle and route.service in reported)):
-        hide = VariableMask(plan.versions, in_every_key=True).apply
-        name, address = route.service, hide(route.address)
-        is_visible = address and address in map("".join, addresses_in(hide(route.rule)))  # a variable may hold the rule
-        subject = f"the route {address}" if is_visible else "a route"
-        message = f"{subject} to {plan.short_name(name)} {'ends' if route.is_certain else 'may end'}"
-        level: Level = "error" if route.obstacle and route.is_certain else "warning"
-        why = route.obstacle or "No running service asks for it any more."
-        basis = Basis.CATALOGUE if route.is_certain else Basis.NOT_KNOWN
-        yield about(plan, name, level, "no-route", message, why, subject=subject, basis=basis)

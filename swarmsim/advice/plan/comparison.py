@@ -1,12 +1,13 @@
 """Compares the new stack files with the running stack: the part of a plan that needs no simulation."""
 
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import NamedTuple
 
 from swarmsim.api.behaviour import settings_from_labels
+from swarmsim.api.findings import Category
 from swarmsim.api.present import CURRENT
 from swarmsim.api.specs import ContainerBehaviour, FailureAction, Mount, Placement, Replicated, ServiceSpec, UpdateOrder
 from swarmsim.api.values import Micros
@@ -43,6 +44,7 @@ class Options(NamedTuple):
     jobs: int | None = None
     requests: Sequence[str] = ()  # as in `--request`
     failing: Sequence[str] = ()  # the services whose new version crashes, by their names in the file
+    fail_on: Collection[Category] | None = None
 
 
 @dataclass
@@ -286,6 +288,11 @@ class Comparison:
     def hide_variables(self) -> Callable[[str], str]:
         """A function that replaces the values of variables by their names."""
         return VariableMask(self.versions).apply
+
+    @cached_property
+    def hide_every_variable(self) -> Callable[[str], str]:
+        """Like `hide_variables`, for text that may come from a command or the environment."""
+        return VariableMask(self.versions, in_every_key=True).apply
 
 
 def _data_sources(scenario: Scenario, name: str) -> set[str]:

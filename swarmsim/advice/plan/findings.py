@@ -3,13 +3,11 @@
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from functools import partial
 from itertools import chain
 
 from swarmsim.advice.findings import excerpts
 from swarmsim.advice.findings.finding import LEVELS, Basis, Finding, Fix, Level, worst_first
 from swarmsim.advice.findings.kinds import OF_PLAN
-from swarmsim.advice.findings.protections import PARALLELISM, Settings, lost_protections
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.findings import WorkloadRole
 from swarmsim.api.present import CURRENT
@@ -17,7 +15,6 @@ from swarmsim.api.specs import NO_RESOURCES, FailureAction, Replicated, UpdateOr
 from swarmsim.api.values import format_duration
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
-from swarmsim.scenario.workload.data_risks import RiskKind
 from swarmsim.scenario.workload.facts import ServiceFacts, doubt_about_nodes
 from swarmsim.scenario.workload.flaws import blocks_its_updates
 from swarmsim.scenario.workload.roles import FailoverGroup, MemberGroup, roles
@@ -32,6 +29,7 @@ from .flaws import flaw_findings
 from .harms import harm_findings
 from .ignored import ignored_findings
 from .locations import CONSTRAINTS, ORDER, about, finding, quote, removing, restart_key, suggest
+from .losses import entry_point_findings, protection_findings
 from .planner import Plan
 from .requests import request_findings
 from .rollout import Refusal
@@ -39,17 +37,22 @@ from .times import time_findings
 from .versions import version_findings, what_a_pipeline_sees
 from .writers import writer_findings
 
-_KEEP_PROTECTION = "Restore the setting. If the change is intended, write x-sim: {accept: protection-lost}."
-
 
 def all_findings(plan: Plan) -> list[Finding]:
     """Return all findings, worst first."""
     rules = [_refused, data_findings, writer_findings, _lost_quorums, _shrunk_clusters, _never_finishing, _one_offs]
     rules += [_downtime, version_findings, request_findings, _may_not_start, time_findings, _manual, _orphans]
-    rules += [_lost_protections, ignored_findings, call_findings, flaw_findings, present_findings]
+    rules += [
+        protection_findings,
+        entry_point_findings,
+        ignored_findings,
+        call_findings,
+        flaw_findings,
+        present_findings,
+    ]
     by_rule = {rule: list(rule(plan)) for rule in rules}
     if names := unable_to_start(plan, chain(*by_rule.values())):
-        for rule in (_downtime, request_findings, time_findings, _lost_protections):
+        for rule in (_downtime, request_findings, time_findings, protection_findings):
             by_rule[rule] = list(rule(plan.with_crashing(names)))
     findings = chain(*by_rule.values())
     unsorted = list({(each.identity, each.message): each for each in findings}.values())
@@ -331,6 +334,10 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Finding:
         force = f"If it is already stuck, run `docker service update --force {shell_quote(new.name)}` afterwards."
         stop_first = suggest(plan, "Stop the old task first.", new.name, ORDER, "stop-first")
         key, fix = ORDER, stop_first._replace(caveats=(force,))
+    elif new.has_host_port and (holders := _orphans_on_its_ports(plan, new.name)):
+        names = join_and([*map(plan.short_name, holders)])
+        details.append(f"The port is held by {names}, which keeps running although the file no longer has it.")
+        key, fix = "ports", removing(plan, f"Deploy with --prune, which removes {names} first.", *holders)
     elif _reserves(new):
         key = "deploy.resources.reservations"
     elif new.has_host_port:
@@ -341,6 +348,10 @@ def _blocked(plan: Plan, new: ServiceFacts) -> Finding:
         level = "warning"
         details.append(doubt_about_nodes(new.option_for_nodes))
     return about(plan, new.name, level, "update-stuck", message, *details, key=key, fix=fix, basis=basis)
+
+
+def _orphans_on_its_ports(plan: Plan, name: str) -> list[str]:
+    return [other for other in plan.port_holders(name) if plan.changes[other].action is Action.ORPHANED]
 
 
 def _waits_for_old_task(plan: Plan, new: ServiceFacts) -> bool:
@@ -386,7 +397,7 @@ def _downtime(plan: Plan) -> Iterator[Finding]:
             why = f"The reason: {plan.hide_variables(plan.impact(name).why)}. {seeds}"
             yield about(plan, name, "error", "downtime", message, why)
     for name in plan.with_action(Action.UPDATED):
-        if plan.sent[name].mode == Replicated(0) != plan.running.services[name].spec.mode:
+        if plan.sent[name].mode == Replicated(0) != plan.running.services[name].spec.mode and not plan.lost_by(name):
             message = Predicate("is scaled to 0, and stays", "are scaled to 0, and stay", "down despite --max-downtime")
             yield about(plan, name, "error", "downtime", message, key="deploy.replicas", basis=Basis.DOCKER)
     for entry, impact in plan.entry_points:
@@ -400,25 +411,6 @@ def _downtime(plan: Plan) -> Iterator[Finding]:
 
 
 # ---- surprises ----------------------------------------------------------------------------------------------
-
-
-def _lost_protections(plan: Plan) -> Iterator[Finding]:
-    for name in plan.with_action(Action.UPDATED, Action.REPLACED):
-        for loss in lost_protections(Settings.of(ServiceFacts(plan.before, name)), ServiceFacts(plan.after, name)):
-            if loss.key == CONSTRAINTS and _leaves_data_now(plan, name):
-                continue
-            impact, measured = plan.impact(name), ""
-            if loss.key in (ORDER, PARALLELISM) and impact.down and impact.recovers:
-                measured = f"This deploy takes {plan.short_name(name)} down for {format_length(impact.down)}."
-            level: Level = "error" if loss.key == CONSTRAINTS else "warning"
-            report = partial(about, plan, name, level, "protection-lost", key=loss.key, subject=loss.key)
-            yield report(loss.predicate, loss.change, measured, fix=_KEEP_PROTECTION)
-
-
-def _leaves_data_now(plan: Plan, name: str) -> bool:
-    """Return whether an error already says that this very deploy can move the service away from its data."""
-    moves = [("empty-volume", (plan.short_name(name),), kind) for kind in RiskKind if kind.is_about_nodes]
-    return any(each.level == "error" and each.identity in moves for each in data_findings(plan))
 
 
 def _may_not_start(plan: Plan) -> Iterator[Finding]:

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator
 
-from swarmsim.advice.findings.finding import Finding, Fix, Level
+from swarmsim.advice.findings.finding import Basis, Finding, Fix, Level
 from swarmsim.api.findings import Cause
 from swarmsim.api.specs import ContainerSpec
 from swarmsim.scenario.workload.facts import ServiceFacts
@@ -18,7 +18,7 @@ from swarmsim.scenario.workload.flaws import (
 from swarmsim.text import Predicate, capitalize_first
 from .changes import Action
 from .data_use import other_version
-from .locations import ORDER, about, suggest
+from .locations import LATER, ORDER, about, suggest
 from .planner import Plan
 from .writers import gets_second_replica
 
@@ -74,7 +74,9 @@ def _later_updates(plan: Plan, new: ServiceFacts) -> Finding:
     limit = "its host port" if new.has_host_port else "max_replicas_per_node"
     why = f"With start-first, the old task keeps its place, and because of {limit} no node has another."
     fix = suggest(plan, "Stop the old task first.", new.name, ORDER, "stop-first")
-    return about(plan, new.name, "warning", "update-stuck", message, why, key=ORDER, fix=fix, subject="later")
+    return about(
+        plan, new.name, "warning", "update-stuck", message, why, key=ORDER, fix=fix, subject=LATER, basis=Basis.DOCKER
+    )
 
 
 def _finding(

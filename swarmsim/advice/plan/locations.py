@@ -18,6 +18,8 @@ from .spec_diff import Key
 
 ORDER = "deploy.update_config.order"
 CONSTRAINTS = "deploy.placement.constraints"
+#: The subject of a finding that is a warning only because the harm comes with the next update.
+LATER = "later"
 
 
 def key_path(plan: Plan, service: str, key: Key) -> KeyPath:
@@ -71,6 +73,7 @@ def finding(
     subject: str = "",
     basis: Basis | None = None,
     is_doubt: bool = False,
+    is_accepted: bool = False,
 ) -> Finding:
     """Return a finding about services, given by full name. It is only a note if all of them accept its rule.
 
@@ -80,7 +83,7 @@ def finding(
     """
     names = (rule, "data") if has_trait(rule, Trait.ABOUT_DATA) else (rule,)
     accepted = [plan.sent[name].task.container.behaviour.accept if name in plan.sent else () for name in services]
-    is_accepted = rule != "refused" and bool(accepted) and all(set(names) & set(listed) for listed in accepted)
+    is_accepted |= rule != "refused" and bool(accepted) and all(set(names) & set(listed) for listed in accepted)
     if is_accepted:
         level, details = "note", [*details, "The file accepts this finding in x-sim."]
     elif is_doubt:
@@ -96,7 +99,7 @@ def finding(
         level = "note"
     return Finding(
         level,
-        rule,
+        str(rule),
         message.about(short_names) if isinstance(message, Predicate) else message,
         services=short_names,
         excerpts=tuple(quotes),

@@ -4,7 +4,7 @@ from collections.abc import Collection
 from dataclasses import replace
 from functools import cached_property
 
-from swarmsim.advice.impact.ended_routes import EndedRoute, ended_routes
+from swarmsim.advice.findings.entry_points import EntryPoints, LostAddresses
 from swarmsim.advice.impact.entry_points import path_impact
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.findings import WorkloadRole
@@ -16,7 +16,7 @@ from swarmsim.scenario.workload.roles import roles
 from swarmsim.text import count_of
 from swarmsim.trace.application import RequestPath
 from .changes import Action, ServiceChange
-from .comparison import Comparison, crashing_behaviour, published_ports
+from .comparison import Comparison, crashing_behaviour
 from .rollout import Refusal, Rollout, Setup, simulate, with_behaviours
 from .setup import setup_of
 
@@ -152,28 +152,28 @@ class Plan(Comparison):
     @cached_property
     def _entry_points(self) -> tuple[set[str], list[RequestPath]]:
         """The addresses of the entry points before the deploy, and the entry points after it."""
-        cut_off = {route.service for route in self.ended_routes if route.obstacle}
-        entries = [entry for entry in RequestPaths(self.after).entry_points if entry.routed_service not in cut_off]
+        cut_off = {lost.service for lost in self.lost_addresses if lost.is_still_wanted}
+        entries = [e for e in RequestPaths(self.after).entry_points if self.short_name(e.routed_service) not in cut_off]
         return {address for entry in RequestPaths(self.before).entry_points for address in entry.addresses}, entries
 
     @cached_property
-    def ended_routes(self) -> list[EndedRoute]:
-        """The routes that a proxy has to the stack before the deploy, but not after it."""
-        deployed = {name: self.after.services[name] for name in self.sent if not self.is_held_back(name)}
-        removed = self.with_action(Action.REMOVED)
-        after = {name: spec for name, spec in {**self.before.services, **deployed}.items() if name not in removed}
-        return [route for route in ended_routes(self.before.services, after) if route.service in self.changes]
+    def lost_addresses(self) -> list[LostAddresses]:
+        """The ports and routes at which the stack answers before the deploy, but not after it."""
+        return self.addresses_lost_without(())
 
-    @property
-    def closed_ports(self) -> list[int]:
-        """The ports that the stack publishes before the deploy, but not after it."""
-        before = {name: service.spec for name, service in self.running.services.items()}
-        after = before | {name: spec for name, spec in self.sent.items() if not self.is_held_back(name)}
-        remaining = (spec for name, spec in after.items() if self.changes[name].action is not Action.REMOVED)
+    def addresses_lost_without(self, removed: Collection[str]) -> list[LostAddresses]:
+        """Return the `lost_addresses` if these services were removed too."""
+        remaining = (spec for name, spec in self.calls_after.scenario.services.items() if name not in removed)
         old, new = (
-            {port for spec in specs for port, _ in published_ports(spec)} for specs in (before.values(), remaining)
+            EntryPoints(specs, self.short_name, self.hide_every_variable)
+            for specs in (self.before.services.values(), remaining)
         )
-        return sorted(old - new)
+        own = set(map(self.short_name, self.changes))
+        return [lost for lost in new.lost_since(old.addresses) if lost.service in own]
+
+    def lost_by(self, name: str) -> list[str]:
+        """Return the names of the service's `lost_addresses`."""
+        return [each for lost in self.lost_addresses if lost.service == self.short_name(name) for each in lost.names]
 
     @property
     def starting_services(self) -> list[str]:

@@ -12,7 +12,7 @@ from swarmsim.advice.findings.finding import Finding, counts
 from swarmsim.advice.findings.folding import folded_errors, verdict_of, why_unknown
 from swarmsim.advice.findings.grouping import groups, joined
 from swarmsim.advice.impact.services import Impact
-from swarmsim.api.findings import WorkloadRole
+from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.api.grouping import group_pairs
 from swarmsim.blocks import Excerpt, join_sections, one_line, paragraph
 from swarmsim.machine import SECOND
@@ -20,6 +20,7 @@ from swarmsim.scenario.run_spec import describe_assumed_cluster
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.shapes import Shape, ShapeGuess, describe_nodes
+from swarmsim.scenario.workload.times import describe_margins
 from swarmsim.scenario.workload.unchecked import not_checked, unchecked, unchecked_upgrades
 from swarmsim.text import align_table, capitalize_first, count_of, format_range, join_and, last_line
 from .assumptions import Assumption, assumptions, decisive, notes_on_times
@@ -28,11 +29,12 @@ from .client import describe_client
 from .findings import all_findings, on_all_shapes, unable_to_start
 from .fix_check import FixCheck
 from .locations import key_path, quote
+from .losses import failing_on
 from .planner import Plan
 from .requests import describe_count, describe_requests, worst_requests
 from .sick_start import replaced_slots
 from .spec_diff import Difference
-from .times import discarded_times, passing_on_assumptions
+from .times import discarded_times, margins
 from .versions import version_rows
 
 #: The mark of each action, in the order in which they are listed.
@@ -41,6 +43,8 @@ _MARKS = {Action.REMOVED: "-", Action.REPLACED: "!", Action.CREATED: "+", Action
 MAX_SERVICES, MAX_KEYS = 12, 5
 #: A pull request comment has a size limit, so Markdown lists no more services than this.
 MAX_MARKDOWN_SERVICES = 60
+#: Beside an error of these rules, the verdict does not say that `--max-downtime` is met.
+_BREAK_THE_LIMIT = ("downtime", Cause.ASSUMED_TIMES, Cause.ENTRY_POINT_LOST)
 
 
 class KeyChange(NamedTuple):
@@ -99,7 +103,7 @@ class Report:
 
     @cached_property
     def _untested(self) -> list[list[Finding]]:
-        return [all_findings(plan) for plan in self.plans]
+        return [failing_on(plan.options.fail_on, all_findings(plan)) for plan in self.plans]
 
     @cached_property
     def findings(self) -> list[Finding]:
@@ -216,18 +220,15 @@ class Report:
         heads = [group[0] for group in groups(self.findings)]
         parts.append(counts(each for each in heads if each.level != "note" and not each.is_folded))
         parts.append(folded_errors(self.other_nodes, [each for each in heads if each.is_folded]))
-        if not any(each.code == "downtime" and each.level == "error" for each in heads):
+        if not any(each.code in _BREAK_THE_LIMIT and each.level == "error" for each in heads):
             parts.append(self.caveat)
         parts.append(self.state_and_remark[1])
         return f"{self.state}: {'; '.join(filter(None, parts))}"
 
     @property
     def caveat(self) -> str:
-        """Names the services that meet `--max-downtime` with assumed times, or is ""."""
-        names = [*map(self.plan.short_name, passing_on_assumptions(self.for_clients))]
-        if not names:
-            return ""
-        return f"{join_and(names)} {'meets' if len(names) == 1 else 'meet'} --max-downtime with assumed times"
+        """Says which services meet `--max-downtime` with assumed times, and how narrowly, or is ""."""
+        return describe_margins("--max-downtime", margins(self.for_clients))
 
     @property
     def duration(self) -> int | None:
@@ -294,8 +295,9 @@ class Report:
             return "the new container does not start"
         if plan.why_blocked(name):
             return "never finishes"
-        if any(route.service == name for route in plan.ended_routes):
-            return "; ".join(filter(None, ["a route to it ends", describe(impact, plan.impacts_by_seed(name))]))
+        if lost := plan.lost_by(name):
+            ends = f"it loses {count_of(len(lost), 'entry point')}"
+            return "; ".join(filter(None, [ends, describe(impact, plan.impacts_by_seed(name))]))
         if measured := describe(impact, plan.impacts_by_seed(name)):
             return measured
         if plan.changes[name].action is not Action.REPLACED or roles(plan.after)[name].role is WorkloadRole.JOB:
@@ -349,8 +351,7 @@ class Report:
                 if guessed := [plan.short_name(name) for name in plan.guessed_behind(entry)]:
                     reason += f" (assuming that it needs {join_and(guessed)})"
                 rows.append([plan.hide_variables(entry.name), describe(impact, by_seed[entry.name]), reason])
-        closed = (plan.hide_variables(f"port {port}") for port in plan.closed_ports)
-        return [*([name, "closed", "because no service publishes it any more"] for name in closed), *rows]
+        return rows
 
     def time_rows(self) -> list[list[str]]:
         """Return the name, the start and the stop of each starting service. The assumptions name the others."""

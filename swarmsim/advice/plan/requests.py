@@ -61,7 +61,7 @@ def _explain(plan: Plan, requests: RequestCount, stale: StaleList | None) -> tup
     proxy, service = routed_specs(plan, source, name)
     if mistake := (forwarding(proxy, service) if proxy else Forwarding()).mistake:
         return [f"Traefik has no route to {plan.short_name(name)}: {mistake.value}."], None
-    if source and any(route.service == name for route in plan.ended_routes):
+    if source and any(each.startswith("route") for each in plan.lost_by(name)):
         return [f"The count leaves out the requests that fail because a route to {plan.short_name(name)} ends."], None
     down = [other for other in dict.fromkeys((source, name, *requests.assumed_needs)) if plan.impact(other).down]
     details = [f"{plan.short_name(other)} {_time_down(plan.impact(other))}." for other in down]

@@ -1,6 +1,6 @@
 """Finds the problems that follow from how long a plan's containers take, or from not knowing that."""
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -8,13 +8,14 @@ from typing import Any
 from swarmsim.advice.findings.finding import Basis, Finding, Level
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.behaviour import NEVER
+from swarmsim.api.findings import Cause
 from swarmsim.api.health import first_verdict, health_check
 from swarmsim.api.specs import ContainerBehaviour, ServiceSpec
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.machine import SECOND
 from swarmsim.scenario.compose.measured import TOO_LONG
-from swarmsim.scenario.workload.times import ContainerTimes, TimeSource
-from swarmsim.text import Predicate, count_of, format_range, join_and
+from swarmsim.scenario.workload.times import ContainerTimes, TimeSource, describe_periods
+from swarmsim.text import Predicate, count_of, format_range
 from .changes import Action
 from .locations import about
 from .planner import Plan
@@ -46,6 +47,15 @@ def discarded_times(plan: Plan) -> list[str]:
 def passing_on_assumptions(plan: Plan) -> list[str]:
     """Return the restarted services that meet `--max-downtime`, but not all of whose times are known."""
     return [name for name in _passing(plan) if not plan.times[name].is_known]
+
+
+def margins(plan: Plan) -> dict[str, Micros]:
+    """Return how much slower each service of `passing_on_assumptions` may be, by its name in the file."""
+    limit, by_name = plan.options.max_downtime or 0, {}
+    for name in passing_on_assumptions(plan):
+        behind = (impact.down for entry, impact in plan.entry_points if name in entry.services)
+        by_name[plan.short_name(name)] = plan.times[name].margin(limit - max([plan.impact(name).down, *behind]))
+    return by_name
 
 
 def _passing(plan: Plan) -> list[str]:
@@ -116,7 +126,7 @@ def _discarded_starts(plan: Plan) -> Iterator[Finding]:
             level: Level = "error" if starts[name].key == TOO_LONG else "warning"
             why = f"The swarm had {starts[name].describe(plan.short_name(name))}."
             fix = "If you know how long a start takes without a pull or a wait, give that with x-sim: {start: 20s}."
-            yield _may_break(plan, level, name, "", why, fix)
+            yield _may_break(plan, level, "downtime", name, "", why, fix)
 
 
 def _starting_in(times: ContainerTimes, time: Micros) -> dict[str, Any]:
@@ -135,16 +145,18 @@ def _slow_hints(plan: Plan) -> Iterator[Finding]:
     for name, down in _downtimes_with(plan, hints).items():
         if down > limit:
             keys = hints[name]
-            why = f"If it needs its whole {_periods(list(keys))}, the time down is {format_range([down])}."
+            why = f"If it needs its whole {describe_periods(keys)}, the time down is {format_range([down])}."
             key = "healthcheck.start_period" if "listen" in keys else "stop_grace_period"
-            yield _may_break(plan, "warning", name, key, why, how_to_know_times(plan, keys))
+            level: Level = "error" if plan.times[name].allowed else "warning"
+            yield _may_break(plan, level, Cause.ASSUMED_TIMES, name, key, why, how_to_know_times(plan, keys))
 
 
-def _may_break(plan: Plan, level: Level, name: str, key: str, why: str, fix: str) -> Finding:
+def _may_break(plan: Plan, level: Level, rule: str, name: str, key: str, why: str, fix: str) -> Finding:
     assert plan.options.max_downtime is not None
     message = Predicate("may break", "may break", f"the {format_duration(plan.options.max_downtime)} of --max-downtime")
-    subject = key or "start"
-    return about(plan, name, level, "downtime", message, why, key=key, fix=fix, subject=subject, basis=Basis.NOT_KNOWN)
+    is_doubt = (level, rule) == ("error", Cause.ASSUMED_TIMES)
+    keys = {"subject": key or "start", "basis": Basis.NOT_KNOWN, "is_doubt": is_doubt}
+    return about(plan, name, level, rule, message, why, key=key, fix=fix, **keys)
 
 
 def _downtimes_with(plan: Plan, times: Mapping[str, Mapping[str, Any]]) -> dict[str, Micros]:
@@ -162,18 +174,5 @@ def _downtimes_with(plan: Plan, times: Mapping[str, Mapping[str, Any]]) -> dict[
 
 
 def _hinted_times(times: ContainerTimes) -> dict[str, Any]:
-    """Return the `x-sim` values that use up the periods which the file allows for times that are not known.
-
-    The default grace period is no hint of a slow stop, so it counts only if the stop is the one time that is missing.
-    """
-    check, keys = health_check(times.container), {}
-    if not times.is_ready_time_known and check is not None and check.start_period:
-        keys["listen"] = check.start_period, check.start_period
-    is_stop_unknown = times.stop_source is TimeSource.ASSUMED and not times.is_start_a_bound
-    if is_stop_unknown and (times.has_own_grace_period or times.is_ready_time_known):
-        keys["stop"] = NEVER
-    return keys
-
-
-def _periods(keys: Sequence[str]) -> str:
-    return join_and([{"listen": "start_period", "stop": "stop_grace_period"}[key] for key in keys])
+    """The default grace period is no hint of a slow stop, so it counts only if the stop is the one missing time."""
+    return times.allowed or ({"stop": NEVER} if times.is_stop_unknown and times.is_ready_time_known else {})

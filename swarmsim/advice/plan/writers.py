@@ -26,7 +26,7 @@ from swarmsim.text import Predicate, format_length
 from .changes import Action
 from .data import describe_sources
 from .data_use import risk_of_version
-from .locations import ORDER, about, removing, suggest
+from .locations import LATER, ORDER, about, removing, suggest
 from .planner import Plan
 from .versions import what_a_pipeline_sees
 
@@ -87,7 +87,8 @@ def _later_writers(plan: Plan, new: ServiceFacts) -> Iterator[Finding]:
     message = f"two containers of {plan.short_name(new.name)} can write {data} in a later update"
     details = _START_FIRST, WriterRisk(WriterCause.START_FIRST, new).doubt
     fix = suggest(plan, "Stop the old container first.", new.name, ORDER, "stop-first")
-    yield about(plan, new.name, "warning", "two-writers", message, *details, key=ORDER, fix=fix, subject="later")
+    keys = {"subject": LATER, "basis": Basis.NOT_KNOWN if details[1] else Basis.DOCKER}
+    yield about(plan, new.name, "warning", "two-writers", message, *details, key=ORDER, fix=fix, **keys)
 
 
 def gets_second_replica(plan: Plan, new: ServiceFacts) -> bool:

@@ -12,6 +12,8 @@ The services' roles come from `scenario/workload`, and the measurements from `ad
     harms.py          words what the rules of lasting harm find; `doubts.py` decides which other outages only warn
     lost_data.py      adds the risks to data that a run need not show
     findings.py       groups the problems of all trials by cause; `baseline.py` compares them with earlier ones
+    losses.py         states the protections and entry points that are lost since a baseline
+    limits.py         tests `--within` with the longest times that the file allows
     data_places.py    records where the data is, for the comparison with a baseline
     fixes/            proposes changes for each cause
     remedy_search.py  tests the fixes for each symptom alone, on the `Bench` of each shape (`bench.py`)

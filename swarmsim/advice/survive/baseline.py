@@ -19,31 +19,37 @@ also holds without `--fail-on`, where a fix brings out the findings that a worse
 
 import json
 import math
+import re
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from swarmsim.advice.findings.entry_points import Address
 from swarmsim.advice.findings.kinds import Trait, has_trait, is_timed
-from swarmsim.advice.findings.protections import CONSTRAINTS, ORDER, PARALLELISM, Settings, lost_protections
+from swarmsim.advice.findings.protections import ORDER, Settings, lost_protections
 from swarmsim.api.findings import Cause
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.json_input import parse_json
 from swarmsim.errors import InputError
 from swarmsim.files import UndecodableText, decode_text, read_bytes
+from swarmsim.machine import SECOND
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.survival.failure_cases import FailureCase, FailureGroup, Placement, kind_of
 from swarmsim.scenario.workload.data_layout import data_layout
 from swarmsim.scenario.workload.shapes import Shape
-from swarmsim.text import Predicate, format_length, join_and
+from swarmsim.text import format_length, join_and
 from swarmsim.trace.saved import KIND_KEY
 from .data_places import DataPlaces, changed_stores, data_places, moved_data
 from .findings import Survey, Surveyor, Symptom, collect_symptoms
 from .json_report import failures_and_findings, report_as_json
+from .losses import entry_point_problems, protection_problem
 from .report import Report
 from .trial import ServiceProblem, SymptomKey, Trial
 
 #: A time is worse if it has grown by more than this fraction plus one second.
 TOLERANCE = 0.2
+#: One kind of failure case varies more than the worst of them, so it has a larger fraction and more seconds.
+CASE_TOLERANCE, CASE_MARGIN = 0.5, 5
 #: A new or longer outage is taken for chance unless it shows with this many of so many further seeds.
 _NEEDED_SEEDS, _FURTHER_SEEDS = 3, 4
 #: The kinds of failure that were known before baselines listed them. The last two came with the key `entry_points`.
@@ -69,6 +75,7 @@ class Damage(NamedTuple):
     kind: str = ""  # the prefix of the failure case that has these times
     loses_leader: bool = False  # in that failure case
     cases: tuple[Damage, ...] = ()  # all the failure cases that show the finding
+    own: Damage | None = None  # without what the service inherits through `needs`, if that makes a difference
 
     @property
     def worst_cases(self) -> list[Damage]:
@@ -132,6 +139,7 @@ class Baseline(NamedTuple):
     protections: Mapping[str, Settings | None] | None  # by short name; None in a file of an earlier version
     rare: RareDamages
     one_node_rare: RareDamages
+    addresses: list[Address]
 
     def not_tried_in(self, report: Report) -> list[str]:
         """Return the failure cases that the baseline loses if it is replaced by the report."""
@@ -174,7 +182,7 @@ def _repeat(report: Report, surveyor: Surveyor, kinds: Collection[str], seed: in
     def choose(scenario: Scenario, placement: Placement) -> list[FailureCase]:
         return [case for case in surveyor.choose(scenario, placement) if case.prefix in kinds]
 
-    again = replace(surveyor, seeds=[seed], choose=choose).survey(report.survey.start.spec.load)
+    again = replace(surveyor, seeds=[seed], choose=choose, phase="further seeds").survey(report.survey.start.spec.load)
     return Report(again, report.seeds, report.policy)
 
 
@@ -205,7 +213,18 @@ def read_baseline(path: str) -> Baseline | None:
         known = {*kinds, *tried}
         rare = _rare_damages(report), _rare_damages(report.get("one_node") or {})
         return Baseline(
-            damages, places, known, causes, one_node, failures, fail_on, all_seeds, *outages, settings, *rare
+            damages,
+            places,
+            known,
+            causes,
+            one_node,
+            failures,
+            fail_on,
+            all_seeds,
+            *outages,
+            settings,
+            *rare,
+            _addresses(report),
         )
     except FileNotFoundError:
         return None
@@ -239,6 +258,21 @@ def _damages(report: Mapping[str, Any], without: list[Shape] | None = None) -> D
     return damages
 
 
+def _addresses(report: Mapping[str, Any]) -> list[Address]:
+    """Before 0.14.0, a baseline has only the first route of a service, and two port numbers without their protocol."""
+    if "addresses" in report:
+        return list(map(Address.from_json, report["addresses"]))
+    addresses = []
+    for entry in report.get("entry_points", ()):
+        name, through = entry["name"].partition(" (")[0], entry["through"]
+        if name.startswith("port "):
+            addresses += [Address(through[0], f"port {port}", port) for port in re.findall(r"\d+", name)]
+        elif service := next(iter(through[1:]), ""):
+            host, slash, path = ("" if name == service else name).partition("/")
+            addresses.append(Address(service, f"route {host}{slash}{path}".strip(), host, slash + path, "any"))
+    return addresses
+
+
 def _rare_damages(report: Mapping[str, Any]) -> RareDamages:
     rows = report.get("rare_outages", ())
     return group_pairs(((row["cause"], row["service"]), Damage.from_json(row)) for row in rows)
@@ -250,13 +284,14 @@ def _outage(failure: str, impact: Mapping[str, Any], loses_leader: bool = False)
     down, longest = (math.inf if time is None else float(time) for time in times)
     is_endless = impact.get("effect") == "crash loop" or impact.get("update") == "stuck"
     longest = math.inf if is_endless else longest
-    return Damage(bool(impact.get("update")), False, down, longest, kind_of(failure).prefix, loses_leader)
+    own = _outage(failure, impact["own"], loses_leader) if "own" in impact else None
+    return Damage(bool(impact.get("update")), False, down, longest, kind_of(failure).prefix, loses_leader, own=own)
 
 
 def _outages(report: Mapping[str, Any]) -> Outages:
     """Read the failure cases of a JSON report."""
     return group_pairs(
-        ((kind_of(row["name"]).prefix, service), _outage(row["name"], impact))
+        ((kind_of(row["name"]).prefix, service), _outage(row["name"], impact, bool(row.get("loses_leader"))))
         for row in report["failures"]
         for service, impact in row["services"].items()
     )
@@ -295,7 +330,9 @@ def compare(report: Report, baseline: Baseline, surveyor: Surveyor) -> None:
         own = baseline._replace(damages=baseline.one_node, outages=baseline.one_node_outages)
         _judge(one_node, own._replace(rare=baseline.one_node_rare), surveyor)
     moved = moved_data(main.survey.scenario, baseline.places) if baseline.places is not None else ()
-    _add_comparison(main, [*moved, *_lost_protections(main, baseline)])
+    closed = entry_point_problems(main, baseline.addresses)
+    add_comparison(main, [*moved, *closed, *_lost_protections(main, baseline)])
+    report.is_compared, report.resolved = True, list(_resolved(main, baseline))
     if baseline.protections is None:
         advice = "write it again with --update-baseline"
         report.survey.warn(f"the baseline is from an earlier version, so it cannot show a lost protection; {advice}")
@@ -412,7 +449,46 @@ def _compare_symptoms(report: Report, baseline: Baseline) -> None:
             survey.symptoms[symptom_key] = replace(known, failures=symptom.failures)
         else:
             symptom.fails, symptom.is_unknown_to_baseline = False, True
+    for problem, trial in _longer_outages(report, baseline):
+        if problem.key not in survey.symptoms and not problem.accepted:
+            fails = report.policy.fails(problem, kind_decides=True)
+            survey.symptoms[problem.key] = Symptom(problem, trial, {trial.failure: None}, fails, baseline="worse")
+            if fails:
+                _fail(trial, problem, report)
     survey.pass_unless_failing(baseline.kinds)
+
+
+def _longer_outages(report: Report, baseline: Baseline) -> Iterator[tuple[ServiceProblem, Trial]]:
+    """Yield the own outages that are much longer than in the same kind of failure case, unless a finding says so.
+
+    The time degraded depends on the replicas, the health check and the pace of an update, so it needs those unchanged.
+    """
+    explained = {s.problem.service for s in report.survey.symptoms.values() if s.baseline in ("new", "worse")}
+    for name in (name for name in report.services if name not in explained):
+        old, new = (baseline.protections or {}).get(report.short_name(name)), Settings.of(report.facts(name))
+        if old is None or new is None:
+            continue
+        is_alike = (old.replicas, old.healthcheck) == (new.replicas, new.healthcheck)
+        for row in report.survey.rows:
+            (impact, trial), kind = row.worst_own(name), kind_of(row.failure.name)
+            cases = baseline.outages.get((kind.prefix, report.short_name(name)), ())
+            known = [case.own or case for case in cases if case.loses_leader >= trial.loses_leader]
+            times = [(impact.down, max((case.down for case in known), default=0))]
+            if is_alike and kind.group not in (FailureGroup.UPDATE, FailureGroup.RELEASE):
+                times.append((impact.longest, max((case.longest for case in known), default=0)))
+            for now, before in times:
+                if before and now / SECOND > before * (1 + CASE_TOLERANCE) + CASE_MARGIN:
+                    detail = f"It used to take {format_length(round(before * SECOND))}."
+                    problem = ServiceProblem(Cause.LONGER_OUTAGE, name, str(impact), impact.rank, detail=detail)
+                    yield problem.with_acceptance(report.survey.scenario), trial
+
+
+def _resolved(report: Report, baseline: Baseline) -> Iterator[str]:
+    """Yield the findings of the baseline that no run has shown, unless some of its failure cases were not tried."""
+    seen = {(problem.cause, report.short_name(problem.service)) for t in report.trials for problem in t.problems}
+    for cause, service in () if baseline.not_tried_in(report) else baseline.damages:
+        if (cause, service) not in seen:
+            yield f"{cause} ({service})" if service else cause
 
 
 def _merged(usual: Damage | None, rare: list[Damage]) -> Damage:
@@ -455,37 +531,16 @@ def _unrecorded_data(report: Report, places: DataPlaces | None) -> Iterator[str]
 
 
 def _lost_protections(report: Report, baseline: Baseline) -> Iterator[ServiceProblem]:
-    """Yield one problem for each service, with all that it has lost."""
+    cured = {service for cause, service in baseline.damages if has_trait(cause, Trait.CURED_BY_STOP_FIRST)}
     for name in report.services:
         short_name = report.short_name(name)
         losses = lost_protections((baseline.protections or {}).get(short_name), report.facts(name))
-        if any(
-            (cause, short_name) in baseline.damages for cause in Cause if has_trait(cause, Trait.CURED_BY_STOP_FIRST)
-        ):
-            losses = [loss for loss in losses if loss.key != ORDER]
-        if not losses:
-            continue
-        keys, details = [loss.key for loss in losses], [loss.change for loss in losses]
-        down = max(
-            (row.worst_for(name)[0].down for row in report.survey.rows if row.failure.name == "update"), default=0
-        )
-        was_down = any(old.down for old in baseline.outages.get(("update", short_name), ()))
-        if down and not was_down and {ORDER, PARALLELISM} & set(keys):
-            details.append(f"An update now takes {short_name} down for {format_length(down)}.")
-        names = join_and([key.rpartition(".")[2] for key in keys], len(keys))
-        several = Predicate("is", "are", f"less protected after changes to {names}")
-        yield ServiceProblem.stating(
-            Cause.PROTECTION_LOST,
-            name,
-            several if len(losses) > 1 else losses[0].predicate,
-            severe=True,
-            detail="; ".join(details),
-            subject="nodes" if keys == [CONSTRAINTS] else "",
-            keys=" ".join([*keys, *(key.rpartition(".")[0] for key in keys)]),
-        ).with_acceptance(report.survey.scenario)
+        if losses := [loss for loss in losses if loss.key != ORDER or short_name not in cured]:
+            was_down = any(old.down for old in baseline.outages.get(("update", short_name), ()))
+            yield protection_problem(report, name, losses, was_down)
 
 
-def _add_comparison(report: Report, problems: list[ServiceProblem]) -> None:
+def add_comparison(report: Report, problems: list[ServiceProblem], state: str = "new") -> None:
     """Add the findings that come from the file, so that their trial is not a run."""
     scenario = report.survey.scenario
     if not problems:
@@ -497,7 +552,7 @@ def _add_comparison(report: Report, problems: list[ServiceProblem]) -> None:
             _fail(trial, problem, report)
     symptoms = {key: symptom for key, symptom in collect_symptoms([trial]).items() if not symptom.problem.accepted}
     for symptom in symptoms.values():
-        symptom.baseline = "new"
+        symptom.baseline = state
     report.survey.add_comparison(trial, symptoms)
     if report.other is not None:  # the same trial, so that it counts once
         on_any_nodes = {key: symptom for key, symptom in symptoms.items() if symptom.problem.subject != "nodes"}

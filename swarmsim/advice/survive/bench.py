@@ -48,7 +48,7 @@ class Bench:
 
     def survey(self, fixes: Sequence[Candidate], kinds: Collection[str] | None, seeds: Sequence[int] = ()) -> Survey:
         """Survey the stack with these fixes and no others, under the failures of these kinds, or else all."""
-        surveyor = replace(self.surveyor, choose=partial(self._choose, kinds))
+        surveyor = replace(self.surveyor, choose=partial(self._choose, kinds), phase="testing changes")
         if kinds is not None:
             surveyor = replace(surveyor, seeds=seeds or surveyor.seeds[:1], all_seeds=True)
         with self.loader(fixes) as load:

@@ -13,9 +13,8 @@ from swarmsim.advice.findings.finding import LEVELS, Finding, Fix, Level, Rank, 
 from swarmsim.advice.findings.folding import folded_errors
 from swarmsim.advice.findings.grouping import MAX_NAMES
 from swarmsim.advice.findings.kinds import KINDS, Trait, has_trait, is_timed
-from swarmsim.advice.findings.protections import PROTECTIONS
 from swarmsim.advice.findings.text import in_full
-from swarmsim.api.findings import Cause, WorkloadRole
+from swarmsim.api.findings import LOSSES, PROTECTIVE_KEYS, Cause, WorkloadRole
 from swarmsim.api.grouping import group_by
 from swarmsim.blocks import Excerpt
 from swarmsim.scenario.compose import origin
@@ -99,11 +98,12 @@ def verdict(report: Report) -> str:
     if remark:
         summary += f" ({remark})"
     down = [symptom for symptoms in shown for symptom in symptoms if symptom.stays_down]
+    down = [symptom for symptom in down if symptom.baseline != "unchanged"]
     regressions = [group for group in groups if group.symptoms[0].fails and group.symptoms[0].baseline]
     if regressions:
-        first = min(regressions, key=lambda group: group.symptoms[0].problem.cause is not Cause.PROTECTION_LOST)
+        first = min(regressions, key=lambda group: group.symptoms[0].problem.cause not in LOSSES)
         summary = f"{_regression(*first)}; {summary}"
-        down = [symptom for symptom in down if symptom.baseline != "unchanged" and symptom not in first.symptoms]
+        down = [symptom for symptom in down if symptom not in first.symptoms]
     parts = (
         summary,
         what_stays_down(report, down),
@@ -116,9 +116,9 @@ def verdict(report: Report) -> str:
 def _regression(report: Report, symptoms: Sequence[Symptom]) -> str:
     """Say what fails against the baseline. The message on a single lost protection lacks the setting, so add it."""
     problem = symptoms[0].problem
-    lost = [row.key for row in PROTECTIONS if row.key in problem.keys.split()]
+    lost = [key for key in PROTECTIVE_KEYS if f"{key}: " in problem.detail]
     is_single = problem.cause is Cause.PROTECTION_LOST and len(lost) == 1
-    return message(report, symptoms) + (f" ({lost[0].rpartition('.')[2]})" if is_single else "")
+    return message(report, symptoms) + (f" ({lost[0].removeprefix('deploy.')})" if is_single else "")
 
 
 def level(report: Report, symptom: Symptom) -> Level:

@@ -22,11 +22,13 @@ from swarmsim.scenario.survival.failure_cases import (
     one_release_at_a_time,
 )
 from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, guess_shape, one_node_options
+from .baseline import add_comparison
 from .bench import Bench
 from .blocks import MAX_FIXED, is_repeated, symptoms_with_fixes, with_same_fixes
 from .changes import Change
 from .findings import Survey, Surveyor, Symptom
 from .fixes import proposals
+from .limits import doubts_about_limit
 from .remedies import Remedy
 from .remedy_search import RemedySearch
 from .repair import OverrideSearch, Repair
@@ -74,6 +76,12 @@ class Examination:
                     own.untried = f"node failures on {own.where} (use --managers 1 --workers {len(own.nodes) - 1})"
         return _linked(*reports)
 
+    def check_limit(self, report: Report, has_baseline: bool) -> None:
+        """Add the doubts about `--within`. A baseline has no use for them, since it fails only for changes."""
+        for own, bench in zip(report.all_shapes, self._benches, strict=True):
+            if own is report.largest and not has_baseline:
+                add_comparison(own, doubts_about_limit(own, bench), state="")
+
     @property
     def likely_bench(self) -> Bench:
         return self._benches[0]
@@ -95,7 +103,8 @@ class Examination:
         )
 
     def _smaller_bench(self, shape: Shape, **nodes: str) -> Bench:
-        bench = self._bench(replace(self._surveyor, choose=partial(_keeping_nodes, self._surveyor)), None, **nodes)
+        choose = partial(_keeping_nodes, self._surveyor)
+        bench = self._bench(replace(self._surveyor, choose=choose, phase=f"failure cases on {shape}"), None, **nodes)
         for trial in (bench.before.start, *bench.before.trials):
             trial.shape = shape
         return bench

@@ -8,7 +8,7 @@ from typing import Any
 from swarmsim.advice.findings.excerpts import as_mapping
 from swarmsim.advice.findings.finding import Setting
 from swarmsim.advice.plan.fix_check import with_edits
-from swarmsim.api.specs import ServiceSpec
+from swarmsim.api.specs import DurationRange, ServiceSpec
 from swarmsim.scenario.deployment.deploys import stack_items
 from swarmsim.scenario.language.cluster_schema import HostConfig
 from swarmsim.scenario.loader import Scenario
@@ -26,6 +26,7 @@ class FixExperiment:
     more_nodes: tuple[tuple[str, str], ...] = ()  # for each new node: the node to copy, and the role
     unlabelled_nodes: tuple[tuple[str, str], ...] = ()  # the same, but the node's labels are not copied
     labels: tuple[tuple[str, str, str], ...] = ()  # node, key, value
+    times: tuple[tuple[str, str, DurationRange], ...] = ()  # service, key of `x-sim`, value
     heartbeat: str = ""  # a new dispatcher heartbeat period
 
     @classmethod
@@ -54,7 +55,7 @@ class FixExperiment:
             changed = with_edits(scenario, [_after_existing(scenario, setting) for setting in self.settings])
         if stacks or self.labels or self.changes_nodes:
             changed = changed.but(cluster=self._cluster(scenario), **stacks)
-        if not self.unconstrained and not self.shared:
+        if not (self.unconstrained or self.shared or self.times):
             return changed
         return changed.copy_with(stack=changed.stack.with_specs(self._service, in_updates=True)).then([])
 
@@ -65,7 +66,8 @@ class FixExperiment:
             yield as_mapping(settings, over=items[other.name])
 
     def _service(self, spec: ServiceSpec) -> ServiceSpec:
-        task = spec.task
+        times: dict[str, Any] = {key: value for name, key, value in self.times if name == spec.name}
+        task = spec.with_container(behaviour=replace(spec.task.container.behaviour, **times)).task
         if spec.name in self.unconstrained and task.placement is not None:
             task = replace(task, placement=replace(task.placement, constraints=()))
             # The fix tells the user to provide the bind paths on every node.

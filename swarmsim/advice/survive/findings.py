@@ -5,7 +5,7 @@ A *trial* is one run with one failure and one seed. A *finding* is a cause, with
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import cached_property
+from functools import cached_property, partial
 
 from swarmsim.advice.findings.finding import Rank
 from swarmsim.advice.findings.kinds import is_timed
@@ -56,6 +56,8 @@ class Symptom:
     @property
     def impact(self) -> Impact:
         """The effect of the worst failure on the service."""
+        if self.problem.cause is Cause.LONGER_OUTAGE:
+            return self.trial.own_impact(self.problem.service)
         return self.trial.impacts.get(self.problem.service, Impact())
 
     @property
@@ -228,9 +230,10 @@ class Surveyor:
     seeds: Sequence[int]
     policy: Policy
     choose: Callable[[Scenario, Placement], list[FailureCase]]
-    progress: Callable[[int, int], None] = lambda done, total: None
+    progress: Callable[..., None] = lambda done, total, phase: None
     jobs: int | None = None
     all_seeds: bool = True  # if False, failures that can only cause warnings get just the first seed
+    phase: str = "failure cases"  # for `progress`
 
     def survey(
         self,
@@ -257,8 +260,9 @@ class Surveyor:
         failures = self.choose(scenario, _placement(deployment))
         only_warn = {failure.name for failure in failures if not kind_of(failure.name).affects_exit_code}
         first_seed_only = () if self.all_seeds else only_warn
+        progress = partial(self.progress, phase=self.phase)
         runs = try_all(
-            load, failures, self.seeds, spec_of, self.policy, self.progress, jobs=self.jobs, single_seed=first_seed_only
+            load, failures, self.seeds, spec_of, self.policy, progress, jobs=self.jobs, single_seed=first_seed_only
         )
         rows = list(runs) if failures else []
         serving = (times[0].since for times in deployment.history.services.served.values())

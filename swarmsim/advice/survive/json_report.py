@@ -24,7 +24,7 @@ Times are in seconds, and `null` means never.
   `loses_leader`, and the affected `services`.
   A service has `down`, `degraded`, `back_after`, `longest_unreachable` and `total_unreachable`. The last
   two include the time down, each for its worst seed. If it was unreachable for longer than down, it also has
-  `why_unreachable` and `unreachable_seed`.
+  `why_unreachable` and `unreachable_seed`. If it lacked one of its `needs`, `own` has its times without that.
 - `fail_on`: the categories that `--fail-on` named.
 - `failure_kinds`, `causes`: the kinds of failure case and the causes that this version knows. A service of a finding
   has no `baseline` key if the baseline does not list its cause or the kind of its `failure`, or if it is
@@ -34,8 +34,9 @@ Times are in seconds, and `null` means never.
 - `entry_points`: each has a `name` and the services that it goes `through`. Its `down`, `longest_unreachable`,
   `total_unreachable` and `why_unreachable` are given by failure case.
 - `roles`, `dependencies`, `data_places`: what each service is, what it needs, and where its data is.
-- `protections`: for each service, the settings that a baseline compares, or `null` for a job. Here, `delay` and
-  `monitor` are in microseconds.
+- `protections`: for each service, the settings that a baseline compares, or `null` for a job. Here, times are in
+  microseconds.
+- `addresses`: the ports and routes that a baseline compares, each with its `service` and its `name`.
 - `times`: each service's `start` and `stop`, as in the report of `plan`.
 - `update_alternatives`: a service's time down in an update as `assumed`, when `ignoring_sigterm`, and when
   `starting_slowly`. The last two are also `null` if they make no difference.
@@ -140,6 +141,7 @@ def _on_its_shape(report: Report) -> dict[str, Any]:
     data["data_places"] = data_places(survey.scenario).as_json()
     settings = {report.short_name(name): Settings.of(report.facts(name)) for name in report.services}
     data["protections"] = {name: own and own._asdict() for name, own in settings.items()}
+    data["addresses"] = [each.as_json(report.hide_every_variable) for each in report.entry_points.addresses]
     data["dependencies"] = [
         {
             "service": report.short_name(name),
@@ -255,6 +257,7 @@ def _failure(scenario: Scenario, row: FailureTrials) -> dict[str, Any]:
         effect = {"effect": "not judged"} if is_unjudged_job(scenario, name) else {}
         if impact or effect or most_unreachable(name, row.trials):
             times = _impact(impact) | effect | {"seed": trial.seed}
+            times |= {"own": _impact(row.worst_own(name)[0])} if any(name in each.own for each in row.trials) else {}
             services[scenario.stack.short_name(name)] = times | _unreachable(name, row)
     return {
         "name": row.failure.name,

@@ -33,7 +33,7 @@ def _lines(report: Report) -> Iterator[str]:
     if report.not_checked:
         yield from (escape(report.not_checked), "")
     if rows := report.service_table():
-        yield from ("### Services", "", "Longest time down or degraded, over all seeds:", "", *table(rows), "")
+        yield from ("### Services", "", "Longest own time down or degraded, over all seeds:", "", *table(rows), "")
         yield from (line for note in table_notes(report, rows) for line in (escape(note), ""))
     if rows := report.entry_table():
         yield from ("### Entry points", "", *table(rows), "")

@@ -7,14 +7,17 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from swarmsim.advice.findings.entry_points import EntryPoints
 from swarmsim.advice.findings.excerpts import as_mapping
 from swarmsim.advice.findings.finding import Setting
 from swarmsim.advice.findings.folding import verdict_of, why_unknown
+from swarmsim.advice.impact.entry_points import path_impact
 from swarmsim.advice.impact.request_counts import describe_assumed_needs
 from swarmsim.advice.impact.services import Impact
 from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.api.grouping import group_pairs
 from swarmsim.api.specs import RestartCondition
+from swarmsim.api.values import Micros
 from swarmsim.runner.batch.record import exit_code
 from swarmsim.scenario.compose import origin
 from swarmsim.scenario.run_spec import describe_assumed_cluster
@@ -23,11 +26,11 @@ from swarmsim.scenario.workload.entry_points import RequestPaths
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.roles import ServiceRole, roles
 from swarmsim.scenario.workload.shapes import MAIN_SHAPES, Shape, ShapeGuess, describe_nodes
-from swarmsim.scenario.workload.times import ContainerTimes, caveats, times_by_service
+from swarmsim.scenario.workload.times import ContainerTimes, caveats, describe_margins, times_by_service
 from swarmsim.scenario.workload.unchecked import not_checked, unchecked
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import count_of, format_length, join_and, join_commas, shell_join
-from swarmsim.trace.application import PathStep, RequestPath
+from swarmsim.trace.application import RequestPath
 from . import sensitivity
 from .assumptions import assumptions
 from .findings import Survey, SurveyFinding, Symptom, group_by_cause
@@ -39,8 +42,8 @@ from .runs import is_unjudged_job
 from .sensitivity import Alternatives
 from .trial import NOTABLE, Policy, Trial, is_inevitable, most_unreachable
 
-#: The failure groups in which dependencies matter. The others affect all services together.
-_DEPENDENCY_GROUPS = (FailureGroup.NODE, FailureGroup.MAINTENANCE, FailureGroup.UPDATE)
+#: The columns of the table of entry points. The other failures affect all services together.
+_ENTRY_COLUMNS = (FailureGroup.NODE, FailureGroup.MAINTENANCE, FailureGroup.UPDATE, FailureGroup.RELEASE, "storage")
 
 
 @dataclass
@@ -56,6 +59,8 @@ class Report:
     linked: Sequence[Report] = field(default=(), repr=False, compare=False)
     untried: str = ""  # a phrase for the failures that were left out, because this is a less likely shape
     with_override: Report | None = None  # the report of the stack with the override, without fixes
+    is_compared: bool = False  # with a baseline
+    resolved: Sequence[str] = ()  # the findings of the baseline that are gone
     ranking: Sequence[str] = ()  # the lines on what to change first, with `--mtbf`
 
     # -- shapes --
@@ -164,6 +169,10 @@ class Report:
     def hide_variables(self) -> Callable[[str], str]:
         return VariableMask.of(self.survey.scenario).apply
 
+    @cached_property
+    def hide_every_variable(self) -> Callable[[str], str]:
+        return VariableMask.of(self.survey.scenario, in_every_key=True).apply
+
     @property
     def assumed_nodes(self) -> list[str]:
         """The options that describe the assumed nodes."""
@@ -251,12 +260,12 @@ class Report:
 
     # -- services --
     def worst(self, service: str, group: FailureGroup) -> tuple[Impact, Trial] | None:
-        """Return the service's worst impact in a group of failures, and the trial that had it."""
-        pairs = [row.worst_for(service) for row in self.survey.rows if kind_of(row.failure.name).group is group]
+        """Return the service's worst own impact in a group of failures, and the trial that had it."""
+        pairs = [row.worst_own(service) for row in self.survey.rows if kind_of(row.failure.name).group is group]
         if service in self.paths.routed:
             rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
             trials = filter(None, (most_unreachable(service, row.trials, NOTABLE) for row in rows))
-            pairs += [(trial.unreachable[service], trial) for trial in trials]
+            pairs += [(trial.unreachable[service], trial) for trial in trials if service not in trial.own]
         kept = [(impact, trial) for impact, trial in pairs if not (impact.recovers and is_inevitable(impact, trial))]
         # Of two outages that last, the inevitable one says less.
         return max(kept, key=lambda pair: (pair[0].rank[:2], not is_inevitable(*pair), pair[0].rank), default=None)
@@ -307,37 +316,17 @@ class Report:
         if self.facts(service).replicas == 0:
             return "no replicas"
         direct, trial = self.worst(service, group) or (Impact(), None)
-        if indirect := self._through_dependencies(service, group, direct):
-            return indirect
         if direct.down and direct.recovers and self._port_moves(service, group):
             return f"{direct}, moves"
         if trial is None or not direct:
             rows = (row for row in self.survey.rows if kind_of(row.failure.name).group is group)
-            return next((risk for row in rows for risk in row.data_risks(service)), "ok")
+            fallback = "only inherited" if any(service in each.own for each in self._trials_of(group)) else "ok"
+            return next((risk for row in rows for risk in row.data_risks(service)), fallback)
         seeds = (other for other in self.survey.trials if other.failure == trial.failure)
-        text = direct.describe(other.impacts.get(service, Impact()) for other in seeds)
+        text = direct.describe(other.own_impact(service) for other in seeds)
         if name_kind and group is FailureGroup.OTHER:
             return f"{text} ({kind_of(trial.failure).prefix})"
         return text
-
-    def _through_dependencies(self, service: str, group: FailureGroup, direct: Impact) -> str:
-        """Describe the impact on the service's dependencies if the table shows it instead of `direct`, or return ""."""
-        if group not in _DEPENDENCY_GROUPS:
-            return ""
-        guessed = self.paths.guessed(service)
-        over_routes = [name for step in guessed if self.paths.may_be_apart(service, [step]) for name in step.services]
-        indirect = self.worst_on(self.paths.behind(service), group, over_routes)
-        if not indirect:
-            return ""
-        if not any(dependency.evidence for dependency in self.paths.dependencies[service]):
-            return ""  # declared dependencies are simulated with their routes, so `direct` has their impact
-        # Show the impact of assumed dependencies, marked `*`, in two cases: they stay down and the service itself does
-        # not, or they are down for a while and the service itself keeps serving.
-        if indirect.ends_down:
-            is_worse = not direct.ends_down
-        else:
-            is_worse = direct.recovers and not direct.down and not direct.stuck
-        return f"{indirect}*" if is_worse else ""
 
     @cached_property
     def times(self) -> dict[str, ContainerTimes]:
@@ -347,12 +336,23 @@ class Report:
 
     @property
     def caveat(self) -> str:
-        """Names the services for which `--within` is judged with assumed times, or is ""."""
-        if self.policy.within is None or not self.survey.rows:
+        """Says which services meet `--within` with assumed times, and how narrowly, or is ""."""
+        if self.policy.within is None or not self.survey.rows or self.exit_code:
             return ""
         running = [name for name in self.services if not self.is_job(name) and self.facts(name).replicas != 0]
-        names = [name for name in map(self.short_name, running) if not self.times[name].is_known]
-        return f"--within is judged with assumed times for {join_and(names, 3)}" if names else ""
+        times = {name: self.times[self.short_name(name)] for name in running}
+        spare = {name: self.policy.within - self._longest(name) for name in running if not times[name].is_known}
+        return describe_margins("--within", {self.short_name(name): times[name].margin(spare[name]) for name in spare})
+
+    def _longest(self, service: str) -> Micros:
+        """Return the longest outage that meets `--within`. If starts get slower, those of an update can merge."""
+        trials = (trial for trial in self.survey.trials if not kind_of(trial.failure).stops_all_nodes)
+        impacts = ((kind_of(trial.failure).group, trial.impacts.get(service, Impact())) for trial in trials)
+        met = [(group, each) for group, each in impacts if each.recovers and each.longest <= (self.policy.within or 0)]
+        facts = self.facts(service)
+        steps = (each.longest for group, each in met if group is FailureGroup.UPDATE and not facts.has_healthcheck)
+        totals = (step + (facts.size - 1) * (step + facts.update.delay) for step in steps)
+        return max((*totals, *(each.longest for _, each in met)), default=0)
 
     def time_lines(self) -> list[str]:
         """Return a line for each service with a given or measured time, followed by notes on the unknown times."""
@@ -366,21 +366,29 @@ class Report:
     def paths(self) -> RequestPaths:
         return RequestPaths(self.survey.scenario)
 
+    @cached_property
+    def entry_points(self) -> EntryPoints:
+        return EntryPoints(self.survey.scenario.services.values(), self.short_name, self.hide_every_variable)
+
     def _trials_of(self, group: str) -> list[Trial]:
         """Return the trials of a group of failures, or of the single failure with that name."""
         trials = (trial for trial in self.survey.trials if trial.failure)
         return [trial for trial in trials if group in (trial.failure, kind_of(trial.failure).group)]
 
-    def worst_on(self, path: Sequence[PathStep], group: str, over_routes: Sequence[str] = ()) -> Impact:
-        """Return the worst impact on a request path in a group of failures, or in the one failure named `group`."""
-        if not path:
-            return Impact()
-        impacts = []
+    def _worst_on(self, entry: RequestPath, group: str) -> tuple[Impact, str]:
+        """Return the worst impact on an entry point in a group of failures, and the service that has caused it."""
+        pairs = []
         for trial in self._trials_of(group):
-            down = trial.seen_on(path)
-            seen = trial.seen_on(path, over_routes) if trial.unreachable else down
-            impacts.append(seen if seen.outlasts(down, NOTABLE) else down)
-        return max(impacts, key=lambda impact: impact.rank, default=Impact())
+            down = trial.seen_on(entry.steps)
+            seen = trial.seen_on(entry.steps, entry.over_routes) if trial.unreachable else down
+            pairs.append((seen if seen.outlasts(down, NOTABLE) else down, trial))
+        impact, trial = max(pairs, key=lambda pair: pair[0].rank)
+        own = {name: trial.own_impact(name) for name in entry.services} | trial.quorums
+        own |= trial.unreachable if impact.no_route else {}
+        by_step = {step: path_impact([step], own).rank for step in entry.steps}
+        step = max(entry.steps, key=by_step.__getitem__)
+        name = "|".join(map(self.short_name, step.services)) + "*" * (step in entry.guessed)
+        return impact, name if any(by_step[step]) else ""
 
     def _port_moves(self, service: str, group: str) -> bool:
         symptom = self.survey.symptoms.get((Cause.PORT_MOVES, service))
@@ -392,16 +400,18 @@ class Report:
 
     def entry_table(self) -> list[list[str]]:
         """Return a header row and the entry points that depend on more than one service, worst first."""
-        groups = [group for group in (*_DEPENDENCY_GROUPS, "storage") if self._trials_of(group)]
+        groups = [group for group in _ENTRY_COLUMNS if self._trials_of(group)]
         rows = []
         for entry in (entry for entry in self.paths.entry_points if len(entry.steps) > 1):
-            worst = {group: self.worst_on(entry.steps, group, entry.over_routes) for group in groups}
+            worst = {group: self._worst_on(entry, group) for group in groups}
             cells = [entry.name]
-            for group, impact in worst.items():
+            for group, (impact, cause) in worst.items():
                 moves = impact.recovers and self._port_moves(entry.steps[0].services[0], group)
-                cells.append((str(impact) if impact else "ok") + (", moves" if moves else ""))
+                cells.append(
+                    (str(impact) if impact else "ok") + f" ({cause})" * bool(impact and cause) + ", moves" * moves
+                )
             cells.append(", ".join(self.path_names(entry)))
-            rows.append(([impact.rank for impact in worst.values()], cells))
+            rows.append(([impact.rank for impact, _ in worst.values()], cells))
         rows.sort(key=lambda row: row[0], reverse=True)
         return [["entry point", *groups, "through"], *(row for _, row in rows)] if rows and groups else []
 

@@ -6,6 +6,7 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
+from swarmsim.advice.impact.own_outages import own_impacts
 from swarmsim.advice.impact.quorums import quorums
 from swarmsim.advice.impact.request_counts import client_path, count_requests
 from swarmsim.advice.impact.services import Impact, impacts, unreachable_impacts
@@ -67,6 +68,7 @@ def judge(trial: Trial, result: Result, policy: Policy) -> None:
         if trial.failure and is_unjudged_job(result.scenario, name):
             trial.impacts.pop(name, None)
             trial.unreachable.pop(name, None)
+    trial.own = own_impacts(history, trial.impacts)
     trial.outages = {short_name(name): impact.longest / 1e6 for name, impact in trial.impacts.items()}
     _record_worst(trial, short_name, policy.within)
     if history.clients:

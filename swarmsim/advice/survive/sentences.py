@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from swarmsim.advice.findings.folding import how_to_accept
 from swarmsim.advice.findings.kinds import KINDS, Trait, has_trait, is_timed
 from swarmsim.advice.impact.services import Impact
-from swarmsim.api.findings import Category, Cause
+from swarmsim.api.findings import LOSSES, Category, Cause
 from swarmsim.api.grouping import group_by, group_pairs
 from swarmsim.api.specs import RestartCondition
 from swarmsim.api.values import Micros
@@ -64,6 +64,7 @@ _ACTIONS = {
     "placement.constraints": "pin the service to the node that has its data",
     "placement.preferences": "spread the replicas over the zones",
     "placement.max_replicas_per_node=1": "run at most one replica on each node",
+    "placement.max_replicas_per_node": "run at most {} replicas on each node",
     "restart_policy.condition=any": "restart a container whenever it exits",
     "restart_policy.condition=on-failure": "restart a container that fails",
     "restart_policy.max_attempts": "remove the limit on restarts",
@@ -221,7 +222,7 @@ def _particulars(report: Report, symptom: Symptom, detail: str, everything: bool
     elif problem.path:
         yield from (problem.path, as_sentence(detail, report.short_name(service)))
         return
-    elif cause is Cause.PROTECTION_LOST:
+    elif cause in (*LOSSES, Cause.LONGER_OUTAGE):
         yield from detail.split("; ")
         return
     elif cause is Cause.RESTART_POLICY:

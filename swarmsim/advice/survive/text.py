@@ -15,6 +15,7 @@ import statistics
 from collections.abc import Sequence
 
 from swarmsim.advice.findings import text as findings_text
+from swarmsim.advice.findings.finding import Finding
 from swarmsim.analysis.report.page import node_assumptions
 from swarmsim.analysis.report.summary import MAX_LISTED_NAMES
 from swarmsim.api.findings import Cause, WorkloadRole
@@ -45,6 +46,8 @@ _EXCUSING_ROLES = {
 
 def lines(report: Report, elapsed: float, *, everything: bool = False, table: bool = False) -> list[str]:
     """Return the report's lines. `table` adds the table of failures; `everything` also turns off all shortening."""
+    if report.is_compared and not everything:
+        return _differences(report, elapsed)
     whole = _lines(report, elapsed, everything, table, brief=False)
     if everything or table or len(whole) <= MAX_LINES or report.exit_code:
         return whole
@@ -73,9 +76,28 @@ def _lines(report: Report, elapsed: float, everything: bool, table: bool, brief:
     return join_sections(sections)
 
 
+def _differences(report: Report, elapsed: float) -> list[str]:
+    changed = [each for each in findings(report) if _differs(each) or (each.level != "note" and not each.baseline)]
+    folded = list(filter(_differs, findings(report, is_folded=True)))
+    sections = (
+        _head(report, everything=False),
+        findings_text.lines(changed),
+        findings_text.folded_lines(report.other_nodes, folded) if folded else [],
+        paragraph(f"Gone since the baseline: {join_and(report.resolved, 8)}.") if report.resolved else [],
+        _not_judged(report),
+        _override_summary(report),
+        [*report.why_unknown, _last_line(report, elapsed)],
+    )
+    return join_sections(sections)
+
+
+def _differs(finding: Finding) -> bool:
+    return finding.fails or finding.is_new_or_worse
+
+
 def quiet_lines(report: Report, elapsed: float, *, table: bool = False) -> list[str]:
     """Return the errors, what is new or worse, and the verdict, or all lines if no error explains the exit code."""
-    shown = [finding for finding in findings(report) if finding.fails or finding.is_new_or_worse]
+    shown = [finding for finding in findings(report) if _differs(finding)]
     if report.survey.ready_after is None or report.exit_code != int(any(finding.fails for finding in shown)):
         return lines(report, elapsed, table=table)
     shows_folded = any(each.level == "error" or each.is_new_or_worse for each in findings(report, is_folded=True))
@@ -110,7 +132,8 @@ def _last_line(report: Report, elapsed: float) -> str:
 def new_or_worse(report: Report) -> str:
     """Count the findings on all shapes that are new or worse than in the baseline. Return "" if there are none."""
     changed = [each for each in (*findings(report), *findings(report, is_folded=True)) if each.is_new_or_worse]
-    return f"{len(changed)} new or worse" if changed else ""
+    how = "new or worse" if report.exit_code else "changed, without failing"
+    return f"{len(changed)} {how}" if changed else ""
 
 
 def _head(report: Report, everything: bool) -> list[str]:
@@ -166,19 +189,18 @@ def _services(report: Report, everything: bool) -> list[str]:
     scope = "over all seeds"
     if limit and limit < len(report.services):
         scope = f"the worst {limit} of {len(report.services)} services"
-    out = [f"Longest time down (no replica serves) or degraded (only some do), {scope}:", *table]
-    if any("*" in line for line in table):
-        out.append("* rests on a guess of what the service needs")
+    out = [f"Longest own time down (no replica serves) or degraded (only some do), {scope}:", *table]
     return [*out, *(line for note in table_notes(report, rows) for line in paragraph(note))]
 
 
 def _entry_points(report: Report, everything: bool) -> list[str]:
     table = report.entry_table()
-    if everything:
-        return align_table(table)
-    lines = [line if len(line) <= WIDTH else f"{line[: WIDTH - 1]}…" for line in align_table(table[: MAX_ENTRIES + 1])]
-    omitted = len(table) - len(lines)
-    return [*lines, f"and {omitted} more; --all shows them"] if omitted else lines
+    shown = table if everything else table[: MAX_ENTRIES + 1]
+    if not everything and any(len(line) > WIDTH for line in align_table(shown)):
+        shown = [row[:-1] for row in shown]  # without `through`
+    out = align_table(shown)
+    out += [f"and {len(table) - len(shown)} more; --all shows them"] if len(shown) < len(table) else []
+    return out + ["* rests on a guess of what a service needs"] * any("*)" in cell for row in shown for cell in row[1:])
 
 
 def _unreachable(report: Report, everything: bool) -> list[str]:

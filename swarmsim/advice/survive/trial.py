@@ -131,11 +131,15 @@ class Trial(RunRecord):
     misdirected: int = 0  # requests sent to a node that had failed; they are not counted as lost
     assumed_needs: list[str] = field(default_factory=list)  # the guessed needs on which `lost` rests
     impacts: dict[str, Impact] = field(default_factory=dict)  # by full name, for affected services only
+    own: dict[str, Impact] = field(default_factory=dict)  # the part of an impact that is not inherited through `needs`
     quorums: dict[str, Impact] = field(default_factory=dict)  # the time without quorum of clustered services
     problems: list[ServiceProblem] = field(default_factory=list)
     failing: list[ServiceProblem] = field(default_factory=list)  # the problems that make the trial fail
     #: The services for which a missing route added to the time down. That depends on luck, so it is never a problem.
     unreachable: dict[str, Impact] = field(default_factory=dict)
+
+    def own_impact(self, service: str) -> Impact:
+        return self.own[service] if service in self.own else self.impacts.get(service, Impact())
 
     def seen_on(self, path: Sequence[PathStep], over_routes: Container[str] = ()) -> Impact:
         """Return the time in which requests along the path got no answer."""
@@ -200,6 +204,10 @@ class FailureTrials:
         """Return the worst impact on a service, and the trial that had it."""
         pairs = ((trial.impacts.get(service, Impact()), trial) for trial in self.trials)
         return max(pairs, key=lambda pair: pair[0].rank)
+
+    def worst_own(self, service: str) -> tuple[Impact, Trial]:
+        """Like `worst_for`, without what the service inherits."""
+        return max(((trial.own_impact(service), trial) for trial in self.trials), key=lambda pair: pair[0].rank)
 
     @property
     def median(self) -> float:

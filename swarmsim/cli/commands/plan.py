@@ -15,7 +15,7 @@ from .output import Force, Outputs, echo
 from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_line
-from .report_options import Json, Junit, Markdown, Quiet, Sarif
+from .report_options import Json, Junit, Markdown, Quiet, Sarif, parse_categories
 from .seeds import seeds_option
 from .times import parse_time
 from .unused_options import warn_of_unused
@@ -63,6 +63,14 @@ def plan(
     max_downtime: Annotated[
         str | None, typer.Option(metavar="TIME", help="Fail if a service or entry point is down for longer.")
     ] = None,
+    fail_on: Annotated[
+        list[str] | None,
+        typer.Option(
+            metavar="CATEGORIES",
+            help="Exit with 1 for the errors of these categories: outage, data, quorum, release, all or none. "
+            "With outage or all, each lost protection and entry point is an error too. Default: every error.",
+        ),
+    ] = None,
     all_: Annotated[bool, typer.Option("--all", help="Show every service, key and finding.")] = False,
     seeds: Annotated[str | None, seeds_option("Seeds with which the deploy is simulated; default: 1..3.")] = None,
     json_: Json = None,
@@ -99,6 +107,7 @@ def plan(
     if resolve_image not in RESOLVE_MODES:
         raise SwarmsimError(f"--resolve-image: `{resolve_image}` is not valid; write {', '.join(RESOLVE_MODES)}")
     limit, seed_list = parse_time("--max-downtime", max_downtime), parse_seeds("1..3" if seeds is None else seeds)
+    categories = parse_categories(fail_on)
     if not all(re.match(r"[A-Za-z_]\w*=", text, re.ASCII) for text in from_env or ()):
         raise SwarmsimError("--from-env: write NAME=VALUE, such as TAG=41")
     inputs = Inputs(file, overrides, Overrides(env=tuple(from_env or ()), env_file=tuple(from_env_file or ())))
@@ -114,6 +123,7 @@ def plan(
     outputs = Outputs({"plan json": json_, "junit": junit, "plan markdown": markdown, "plan sarif": sarif}, force)
 
     values = {"--from-git": from_git, "--max-downtime": max_downtime, "--seeds": seeds}
+    values["--fail-on"] = ",".join(fail_on) if fail_on else None
     values |= {"--resolve-image": resolve_image} if resolve_image != "always" else {}
     arguments = ["--from-docker"] if from_docker else [f"--from {shell_path(path)}" for path in from_ or ()]
     arguments += [f"{flag} {shell_quote(value)}" for flag, value in values.items() if value is not None]
@@ -132,6 +142,7 @@ def plan(
         jobs=jobs,
         requests=overrides.request,
         failing=fail_update or (),
+        fail_on=categories,
     )
     with runs_on(dask, jobs), progress_line():
         report = Report.of(Plan(running, scenario, options), command, inputs.guess_shape(running, scenario))

@@ -1,6 +1,7 @@
 """Shows progress on the standard error. A terminal gets one line that disappears, and a log a line every 30 s."""
 
 import sys
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
@@ -17,22 +18,31 @@ LOG_INTERVAL = 30.0
 
 
 @contextmanager
-def progress_bar() -> Iterator[Callable[[int, int], None]]:
-    """Yield a callback `(done, total)` that updates a progress bar, or else the text for the log."""
+def progress_bar() -> Iterator[Callable[..., None]]:
+    """Yield a callback `(done, total, phase="")` that updates a progress bar, or else the text for the log."""
+    rounds: Counter[str] = Counter()
+
+    def label(phase: str, done: int) -> str:
+        """Number the rounds of a phase that starts counting again."""
+        rounds[phase] += done == 1
+        return phase and (f"{phase}, round {rounds[phase]}: " if rounds[phase] > 1 else f"{phase}: ")
+
     if not sys.stderr.isatty():
         with progress_line() as show:
-            yield lambda done, total: show(f"{done} of {total} done")
+            yield lambda done, total, phase="": show(f"{label(phase, done)}{done} of {total} done")
         return
     from rich.console import Console
     from rich.progress import BarColumn, MofNCompleteColumn, Progress, TimeElapsedColumn
 
-    columns = (BarColumn(), MofNCompleteColumn(), TimeElapsedColumn())
+    columns = ("{task.description}", BarColumn(), MofNCompleteColumn(), TimeElapsedColumn())
     # Output for the terminal appears above the bar. Output for a file or pipe must still go there.
     console = Console(stderr=True, soft_wrap=True)
     bar = Progress(*columns, console=console, transient=True, redirect_stdout=sys.stdout.isatty(), auto_refresh=False)
     with bar, repeating(0.1, lambda _: bar.refresh()):  # rich's own thread would not stop for a fork
-        runs = bar.add_task("runs", total=None)
-        yield lambda done, total: bar.update(runs, completed=done, total=total)
+        runs = bar.add_task("", total=None)
+        yield lambda done, total, phase="": bar.update(
+            runs, completed=done, total=total, description=label(phase, done)
+        )
 
 
 @contextmanager

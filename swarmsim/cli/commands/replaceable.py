@@ -98,7 +98,7 @@ _OTHER_JSON_KEYS = {
     "survive json": {"nodes", "state", "comes_up", "warnings", "counts", "findings", "accepted", "fixed", "data_places"}
     | {"roles", "dependencies", "entry_points", "assumptions", "update_alternatives", "file_kind", "swarmsim"}
     | {"times", "failure_kinds", "causes", "shape", "one_node", "one_manager", "not_checked", "now", "ranking"}
-    | {"fail_on", "protections", "rare_outages"},
+    | {"fail_on", "protections", "addresses", "rare_outages"},
     "plan json": {"from", "nodes", "seeds", "state", "duration", "entry_points", "findings", "assumptions", "warnings"}
     | {"again", "file_kind", "swarmsim", "requests", "undo", "docker_exit_code", "shape", "one_node", "not_checked"}
     | {"now", "one_manager", "docker_client"},

@@ -4,7 +4,8 @@ from typing import Annotated
 
 import typer
 
-from swarmsim.errors import InputError
+from swarmsim.api.findings import Category
+from swarmsim.errors import InputError, SwarmsimError
 from swarmsim.text import shell_quote
 from .output import output_option
 
@@ -38,3 +39,15 @@ LogFile = Annotated[str | None, output_option(help="Save progress to this file a
 
 def missing_baseline(path: str) -> InputError:
     return InputError(f"{path}: the baseline is missing or empty; check the name, or create it with --update-baseline")
+
+
+def parse_categories(texts: list[str] | None) -> frozenset[Category] | None:
+    """Parse the values of `--fail-on`."""
+    if not texts:
+        return None
+    choices = {**{str(category): {category} for category in Category}, "all": set(Category), "none": set()}
+    names = [name.strip() for text in texts for name in text.split(",")]
+    for name in names:
+        if name not in choices:
+            raise SwarmsimError(f"--fail-on: `{name}` is not a category; choose from {', '.join(choices)}")
+    return frozenset(category for name in names for category in choices[name])

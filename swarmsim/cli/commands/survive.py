@@ -21,7 +21,7 @@ from .output import Force, Outputs, echo, ensure_writable, is_file_name, output_
 from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_bar
-from .report_options import Json, Junit, Markdown, Quiet, Sarif, UpdateBaseline, missing_baseline
+from .report_options import Json, Junit, Markdown, Quiet, Sarif, UpdateBaseline, missing_baseline, parse_categories
 from .seeds import seeds_option
 from .times import parse_time
 from .unused_options import warn_of_unused
@@ -30,7 +30,6 @@ if TYPE_CHECKING:
     from swarmsim.advice.survive.baseline import Baseline
     from swarmsim.advice.survive.findings import Surveyor
     from swarmsim.advice.survive.report import Report
-    from swarmsim.api.findings import Category
     from swarmsim.scenario.loader import Scenario
     from swarmsim.scenario.run_spec import RunSpec
     from swarmsim.tools.sweep.ranking import Ranking
@@ -119,7 +118,7 @@ def survive(
     spec = RunSpec(path, overrides)
     spec_as_typed = RunSpec(file, overrides)  # for the commands that are printed
     seed_list = parse_seeds("1..3" if seeds is None else seeds)
-    policy = Policy(parse_time("--within", within), _parse_categories(fail_on), all_kinds_decide=bool(failure))
+    policy = Policy(parse_time("--within", within), parse_categories(fail_on), all_kinds_decide=bool(failure))
     scenario = spec.load()
     _check_scenario(scenario, spec, file, failure or [], writes_fix=fix is not None)
     paths = {"junit": junit, "survive json": json_, "markdown": markdown, "survive html": html, "override": fix}
@@ -137,6 +136,7 @@ def survive(
             report = examination.survey(scenario)
             if old_baseline is not None and not update_baseline:
                 compare(report, old_baseline, surveyor)
+            examination.check_limit(report, has_baseline=baseline is not None)
         fold(report)
         shows_all_fixes = (
             all_ or update_baseline or any(path is not None for path in (json_, sarif, markdown, html, fix))
@@ -158,7 +158,7 @@ def survive(
             echo("\n".join(lines[:-1]).rstrip() + "\n")
             sys.stdout.flush()
             echo(ranking.announcement(report, len(ranking_seeds), elapsed), sys.stderr)
-            report.ranking = ranking.run(examination, report, ranking_seeds, jobs, progress)
+            report.ranking = ranking.run(examination, report, ranking_seeds, jobs, partial(progress, phase="ranking"))
             lines = [*report.ranking, "", format_report(report, time.perf_counter() - started)[-1]]
 
     echo("\n".join(lines))
@@ -229,7 +229,7 @@ def _write_baseline(report: Report, surveyor: Surveyor, old: Baseline | None, pa
         echo(f"warning: {path} was not updated, because the stack does not come up and no failure was tried")
         return
     outputs.write_json("survive baseline", baseline_as_json(report, surveyor))
-    echo(f"{path} written; from now on, lost protections and findings that are new or worse fail")
+    echo(f"{path} written; from now on, a change that weakens the stack fails")
     if old is not None and (dropped := old.not_tried_in(report)):
         echo(f"warning: {path} no longer has the cases that this run did not try: {join_and(dropped, 3)}")
 
@@ -252,19 +252,6 @@ def _role_settings(texts: list[str], scenario: Scenario) -> Iterator[str]:
             yield f"services.{name}.x-sim.role={read_role(role)}"
         except ValueError as error:
             raise SwarmsimError(f"--role: {error}") from None
-
-
-def _parse_categories(texts: list[str] | None) -> frozenset[Category] | None:
-    from swarmsim.api.findings import Category
-
-    if not texts:
-        return None
-    choices = {**{str(category): {category} for category in Category}, "all": set(Category), "none": set()}
-    names = [name.strip() for text in texts for name in text.split(",")]
-    for name in names:
-        if name not in choices:
-            raise SwarmsimError(f"--fail-on: `{name}` is not a category; choose from {', '.join(choices)}")
-    return frozenset(category for name in names for category in choices[name])
 
 
 def _runs_folder(html: str) -> Path:

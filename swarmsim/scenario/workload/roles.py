@@ -122,6 +122,7 @@ _ONE_COMPONENT = re.compile(r"-target[= ](?!all\b)")
 #: A variable that configures an external database, such as DB_HOST.
 _OTHER_DATABASE = re.compile(r"(database|db)_+(type|url|host)", re.IGNORECASE)
 #: A variable with a cron schedule, such as `BACKUP_CRON=0 3 * * *` or `SCHEDULE=@daily`.
+ASKS_FOR_ONE = "asks for one replica and stop-first"
 _CRON_VARIABLE = re.compile(r"\w*(CRON|SCHEDULE)\w*=[\"']?(@\w+|([\d*/,?-]+ +){4}\S).*")
 _STORE_PASSWORD = re.compile(r"(?:POSTGRES\w*_PASSWORD|(?:MYSQL|MARIADB|MONGO_INITDB)_ROOT_PASSWORD)(?:_FILE)?")
 _DATABASE = _any_of("db, database", stores=_ALL_STORES)
@@ -539,7 +540,7 @@ class _Evidence(ServiceFacts):
             return "a schedule in its environment"
         deploy_keys = self._deploy_keys
         if "replicas" in deploy_keys and (deploy_keys.get("update_config") or {}).get("order") == "stop-first":
-            return "asks for one replica and stop-first"
+            return ASKS_FOR_ONE
         # A known server image, unless it is a "companion", is assumed only to read from the Docker socket.
         only_reads = self._is_server_image and "companion" not in self.image
         if any(mount.source.endswith("docker.sock") for mount in self.container.mounts) and not only_reads:

@@ -3,16 +3,16 @@
 Every command describes times through `ContainerTimes` (docs/times.md).
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Any, NamedTuple
 
 from swarmsim.api.behaviour import NEVER
-from swarmsim.api.health import Health, first_verdict, health_check
+from swarmsim.api.health import Health, first_verdict, health_check, last_passing_probe
 from swarmsim.api.specs import DEFAULT_BEHAVIOUR, DEFAULT_STOP_GRACE, ContainerBehaviour, ContainerSpec, DurationRange
 from swarmsim.api.values import Micros
-from swarmsim.text import count_of, format_range, join_and
+from swarmsim.text import Predicate, count_of, format_length, format_range, join_and
 from ..compose.measured import COUNT_KEYS, DISCARDED_KEYS, MEASURED, START_KEYS, TOO_LONG, measured_in_use
 from ..compose.origin import x_sim_settings
 from ..loader import Scenario
@@ -165,6 +165,26 @@ class ContainerTimes:
         measured: DurationRange | None = measured_in_use(self.x_sim).get("listen")
         return measured if measured not in (None, self._behaviour.listen) else None
 
+    # -- limits on a guess --
+    @property
+    def is_stop_unknown(self) -> bool:
+        return self.stop_source is TimeSource.ASSUMED and not self.is_start_a_bound
+
+    @property
+    def allowed(self) -> dict[str, DurationRange]:
+        """The `x-sim` values that use up the periods which the file itself sets for times that are not known."""
+        check, keys = health_check(self.container), {}
+        if not self.is_ready_time_known and check is not None and check.start_period:
+            keys["listen"] = check.start_period, check.start_period
+        return keys | ({"stop": NEVER} if self.is_stop_unknown and self.has_own_grace_period else {})
+
+    def margin(self, spare: Micros) -> Micros:
+        """Return how much slower it may be, with this much time to spare. A late start also waits for a probe."""
+        check, ready = health_check(self.container), max(self._behaviour.health or self._behaviour.listen)
+        if check is not None:
+            spare = min(spare, last_passing_probe(check, first_verdict(check, ready).after + spare) - ready)
+        return max(spare, 0)
+
     # -- reports --
     def describe(self) -> list[str]:
         """Return phrases for the start and the stop, such as `stops in 5.5 s (measured from 2 tasks)`."""
@@ -202,6 +222,21 @@ class ContainerTimes:
 def times_by_service(scenario: Scenario) -> dict[str, ContainerTimes]:
     """Return the times of all services, by the names that they have in the file."""
     return {scenario.stack.short_name(name): ContainerTimes.of(scenario, name) for name in scenario.services}
+
+
+def describe_periods(keys: Iterable[str]) -> str:
+    """Name the keys of the file from which `ContainerTimes.allowed` has these times."""
+    return join_and([{"listen": "start_period", "stop": "stop_grace_period"}[key] for key in keys])
+
+
+def describe_margins(option: str, margins: Mapping[str, Micros]) -> str:
+    """Say which services meet a limit with assumed times, and how much slower the tightest may be, or return ""."""
+    if not margins:
+        return ""
+    tightest = min(margins, key=margins.__getitem__)
+    meet = Predicate("meets", "meet", f"{option} with assumed times").about(list(margins), 3)
+    who = "it" if len(margins) == 1 else tightest
+    return f"{meet} ({who} may take {format_length(margins[tightest])} longer to start or to stop)"
 
 
 def caveats(services: Mapping[str, ContainerTimes], limit: int = 6) -> Iterator[str]:

@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 
 from swarmsim.advice.findings.protections import PROTECTIONS
 from swarmsim.advice.survive import baseline
+from swarmsim.api.findings import PROTECTIVE_KEYS
 from tests.advice.plan.conftest import PlanChange, write
 from tests.advice.survive.conftest import findings_of
 from tests.support.command import Command
@@ -20,6 +21,10 @@ CONSTRAINTS, ORDER = "deploy.placement.constraints", "deploy.update_config.order
 #: The values of each setting, the strongest first. None leaves the key out.
 VALUES: dict[str, list[Any]] = {
     "healthcheck": [{"test": "probe --token example-token"}, {"disable": True}],
+    "healthcheck.interval": [None, "5m"],
+    "healthcheck.timeout": [None, "5m"],
+    "healthcheck.retries": [None, 7],
+    "stop_grace_period": [None, "1s"],
     "deploy.replicas": [3, 1],
     "deploy.placement.preferences": [[{"spread": "node.labels.zone"}], None],
     "deploy.placement.max_replicas_per_node": [2, 3],
@@ -45,11 +50,13 @@ def having(service: dict[str, Any], values: dict[str, Any]) -> dict[str, Any]:
         for name in parents:
             parent = parent.setdefault(name, {})
         parent.pop(leaf, None)
-        parent |= {} if value is None else {leaf: value}
+        parent |= {} if value is None else {leaf: deepcopy(value)}
     return service
 
 
-HARDENED = having(WEB, {key: values[0] for key, values in VALUES.items() if key != CONSTRAINTS})
+HARDENED = having(
+    WEB | {"x-sim": {"stop": "2s"}}, {key: values[0] for key, values in VALUES.items() if key != CONSTRAINTS}
+)
 PINNED = having(DB, {CONSTRAINTS: VALUES[CONSTRAINTS][0]})
 
 
@@ -60,7 +67,9 @@ def planned(command: Command, old: Services, new: Services, options: str = "") -
     found = (
         each for each in json.loads(Path("plan.json").read_text())["findings"] if each["rule"] == "protection-lost"
     )
-    return ran.code, {key: each["level"] for each in found for key in VALUES if key in json.dumps(each["details"])}
+    return ran.code, {
+        key: each["level"] for each in found for key in VALUES if f"{key}:" in json.dumps(each["details"])
+    }
 
 
 def record(command: Command, services: Services, options: str = "--failure deploy") -> None:
@@ -85,7 +94,7 @@ pytestmark = pytest.mark.usefixtures("in_process", "without_fixes")
 
 
 def test_the_tests_cover_every_protection() -> None:
-    assert {row.key for row in PROTECTIONS} == set(VALUES)
+    assert {row.key for row in PROTECTIONS} == set(VALUES) == set(PROTECTIVE_KEYS)
 
 
 @pytest.mark.parametrize("key", VALUES)
@@ -100,6 +109,8 @@ def test_weakening_one_setting_is_named_and_strengthening_it_is_not(key: str, co
     def law(others: dict[str, Any], places: list[int]) -> None:
         if key == "deploy.update_config.monitor":  # it has no effect if a failed update continues
             others = others | {"deploy.update_config.failure_action": "rollback"}
+        if key.startswith("healthcheck."):
+            others = others | {"healthcheck": VALUES["healthcheck"][0]}
         base = having(DB if key == CONSTRAINTS else HARDENED, others | ({ORDER: None} if key == CONSTRAINTS else {}))
         strong, weak = ({"app": having(base, {key: VALUES[key][place]})} for place in places)
 

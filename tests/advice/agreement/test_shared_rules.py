@@ -81,8 +81,7 @@ def test_a_port_that_is_no_longer_published_is_listed(plan: PlanChange) -> None:
     moved = plan({"web": {"ports": ["80:80"]}}, {"web": {"ports": ["8080:80"]}})
     added = plan({"web": {"ports": ["80:80"]}}, {"web": {"ports": ["80:80", "8080:80"]}})
 
-    assert "port 80 closed" in moved.text
-    assert "closed" not in added.text
+    assert (moved.rules("warning"), added.rules("warning")) == (["entry-point-lost"], [])
 
 
 # ---- two writers --------------------------------------------------------------------------------------------

@@ -198,7 +198,8 @@ def test_members_may_name_each_other_by_a_range(plan: PlanChange) -> None:
 def test_the_limit_covers_a_port_whose_service_goes_away(plan: PlanChange, new: dict[str, Any]) -> None:
     port = {"ports": ["80:80"]}
     old, new = {"web": port}, {name: keys | port for name, keys in new.items()}
-    assert (plan(old, new, "--prune --max-downtime 2s").rules(), plan(old, new, "--prune").code) == (["downtime"], 0)
+    rule = "downtime" if "web" not in new else "entry-point-lost"
+    assert (plan(old, new, "--prune --max-downtime 2s").rules(), plan(old, new, "--prune").code) == ([rule], 0)
 
 
 @pytest.mark.parametrize(("parallelism", "errors"), [(1, []), (0, ["cluster-down"])])

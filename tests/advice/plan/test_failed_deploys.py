@@ -143,7 +143,7 @@ def test_a_longer_start_period_is_tried_on_the_new_containers_only(plan: PlanCha
 
     planned = plan({"back": service("back:1", replicas=1)}, {"back": new}, f"{ONE_NODE} --max-downtime 30s")
 
-    assert (planned.code, planned.rules("warning")) == (0, ["downtime"])
+    assert (planned.data["state"], planned.rules()) == ("UNKNOWN", ["assumed-times"])
 
 
 @pytest.mark.parametrize(("old", "new", "stop"), [("8s", "1s", 8), ("1s", "8s", 1), ("8s", None, 8), (None, "8s", 8)])

@@ -56,6 +56,7 @@ def test_a_job_that_succeeds_at_a_later_attempt_has_not_failed(plan: PlanChange)
 
 # ---- routes -------------------------------------------------------------------------------------------------
 
+LOST = "entry-point-lost"
 RULE = "traefik.http.routers.web.rule"
 PORT = {"traefik.http.services.web.loadbalancer.server.port": "80"}
 LABELS = {"traefik.enable": "true", RULE: "Host(`shop.example.com`)", **PORT}
@@ -98,28 +99,28 @@ def test_a_route_that_the_proxy_loses_is_said_to_end(
         "volumes": ["/run/docker.sock:/run/docker.sock"],
     }
     planned = plan({"proxy": proxy, "web": old}, {"proxy": proxy, "web": new}, networks={"back": {}})
-    assert [(level, basis) for level, rule, basis in found(planned) if rule == "no-route"] == expected
+    assert [(level, basis) for level, rule, basis in found(planned) if rule in ("no-route", LOST)] == expected
     assert not expected or "lbswarm" not in planned.text
 
 
 def test_a_route_that_another_service_takes_over_does_not_end(plan: PlanChange) -> None:
     old = {"web": routed(LABELS), "api": {}}
     assert found(plan(old, {"web": routed({}), "api": routed(LABELS)})) == []
-    assert plan(old, {"api": {}}, f"{ONE_NODE} --prune").rules("warning") == ["no-route"]
+    assert plan(old, {"api": {}}, f"{ONE_NODE} --prune").rules("warning") == [LOST]
     assert plan(old, {"api": {}}).rules("warning") == ["orphaned"]
 
 
 def test_a_route_on_a_real_swarm_can_end(plan_files: PlanFiles) -> None:
     start = dump(spec(Labels=LABELS))
-    assert "no-route" not in plan_files(f"{write('site.yml', {'web': routed(LABELS)})} {start}").rules("warning")
-    assert plan_files(f"{write('site.yml', {'web': {'labels': LABELS}})} {start}").rules("warning") == ["no-route"]
+    assert LOST not in plan_files(f"{write('site.yml', {'web': routed(LABELS)})} {start}").rules("warning")
+    assert plan_files(f"{write('site.yml', {'web': {'labels': LABELS}})} {start}").rules("warning") == [LOST]
 
 
 def test_a_route_that_ends_shows_no_value_of_a_variable(plan: PlanChange) -> None:
     planned = plan(
         {"web": routed({RULE: "${RULE}"})}, {"web": routed({})}, f"{ONE_NODE} --env RULE=Host(`hidden.example`)"
     )
-    assert planned.rules("warning") == ["no-route"]
+    assert planned.rules("warning") == [LOST]
     assert "hidden.example" not in planned.text + str(planned.data["findings"])
 
 

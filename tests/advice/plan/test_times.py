@@ -90,7 +90,7 @@ def test_the_verdict_names_a_limit_that_is_met_with_assumed_times(
 ) -> None:
     planned = new_image(plan, keys, "--max-downtime 10s")
 
-    assert planned.text.endswith("api meets --max-downtime with assumed times · exit 0") == is_assumed
+    assert ("api meets --max-downtime with assumed times" in planned.text.rpartition("PASS:")[2]) == is_assumed
 
 
 @pytest.mark.parametrize("options", ["", "--max-downtime 1s"])
@@ -110,10 +110,10 @@ def test_the_verdict_is_silent_unless_a_limit_is_met(plan: PlanChange, options: 
         ({"stop_grace_period": "40s", "x-sim": {"stop": "2s"}}, False),
     ],
 )
-def test_a_period_in_the_file_that_would_break_the_limit_warns(plan: PlanChange, keys: Any, warns: bool) -> None:
+def test_a_period_in_the_file_that_would_break_the_limit_is_reported(plan: PlanChange, keys: Any, warns: bool) -> None:
     planned = new_image(plan, keys, "--max-downtime 20s")
 
-    assert (planned.code, planned.rules("warning")) == (0, ["downtime"] * warns)
+    assert [*planned.rules(), *planned.rules("warning")] == ["assumed-times"] * warns
 
 
 def test_the_longest_measured_time_decides_a_limit_and_the_seeds_give_a_range(plan: PlanChange) -> None:

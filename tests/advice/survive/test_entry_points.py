@@ -113,7 +113,7 @@ def test_an_assumed_dependency_is_shown_and_fails_nothing(survive: Survive) -> N
     declared = survive({"app": app | {"x-sim": {"needs": {"db": "fail"}}}, "db": db}, options)
 
     assert (assumed.code, declared.code) == (0, 1)
-    assert "app ×1 down forever*" in assumed.text
+    assert "port 80 down forever (db*)" in assumed.text
     assert "app needs db (DB_HOST); confirm with x-sim: {needs: {db: fail}}" in assumed.text
     assert "*" not in declared.text
     for result in (assumed, declared):

@@ -42,9 +42,9 @@ def test_against_an_older_baseline_a_new_note_is_shown_but_fails_only_with_fail_
 
     assert (out.code, strict.code) == (0, 1)
     assert [line.partition(":")[0] for line in out.headlines] == ["note[no-rollback]"]
-    assert "1 new or worse" in out.lines[-1]
+    assert "1 changed" in out.lines[-1] and "new or worse" not in out.text
     assert "new or worse" in strict.lines[-1]
-    assert "1 new or worse" in Path("out.md").read_text()
+    assert "1 changed" in Path("out.md").read_text()
 
 
 @pytest.mark.parametrize("state", ["new", "worse", "unchanged"])

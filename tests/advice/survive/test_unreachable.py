@@ -80,8 +80,7 @@ def test_an_unreachable_guessed_dependency_counts_for_its_callers(survive: Survi
 
     entry, time = out.data["entry_points"][0], out.impact("off:m1", "api")["longest_unreachable"]
     assert entry["longest_unreachable"]["off:m1"] == time > entry["down"]["off:m1"]
-    assert f"web ×1 unreachable {time:.1f} s* " in out.text
-    assert f"port 80 unreachable {time:.1f} s" in out.text
+    assert f"port 80 unreachable {time:.1f} s (api*)" in out.text
 
 
 @pytest.mark.usefixtures("without_fixes")
@@ -92,8 +91,7 @@ def test_a_declared_dependency_counts_only_while_its_caller_has_no_route(survive
     entry, api = out.data["entry_points"][0], out.impact("off:m1", "api")
     time = entry["down"]["off:m1"]
     assert entry["longest_unreachable"]["off:m1"] == time < api["longest_unreachable"]
-    assert "web ×1 down " in out.text
-    assert f"port 80 down {time:.1f} s" in out.text
+    assert f"port 80 down {time:.1f} s (api)" in out.text
 
 
 @pytest.mark.parametrize(("seconds", "cell"), [(20, "unreachable 20.0 s (vxlan)"), (1, "ok")])
@@ -132,7 +130,7 @@ def test_the_time_unreachable_decides_nothing(survive: Survive, monkeypatch: pyt
         survive(stack, f"{options} --update-baseline")
     fixes = Path("fixes.yml").rename("earlier.yml").read_text()
 
-    out, limited = survive(stack, options), survive(stack, f"{RESTART} --within 55s")
+    out, limited = survive(stack, f"{options} --all"), survive(stack, f"{RESTART} --within 55s")
 
     assert out.code == 0 and HEADING in out.text and Path("fixes.yml").read_text() == fixes
     assert limited.code == 0 and "--within does not judge this time" in limited.text

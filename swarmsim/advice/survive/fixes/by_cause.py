@@ -41,7 +41,10 @@ _SERVICE_FIXES: dict[Cause, Callable[[ServiceFixer], Iterator[Candidate]]] = {
     Cause.STOP_FIRST: replicas.stop_first,
     Cause.SLOW_RECOVERY: restarts.slow_recovery,
     Cause.KILLED: restarts.killed,
-    Cause.PROTECTION_LOST: ServiceFixer.restore_setting,
+    Cause.PROTECTION_LOST: ServiceFixer.undo_change,
+    Cause.ENTRY_POINT_LOST: ServiceFixer.undo_change,
+    Cause.LONGER_OUTAGE: ServiceFixer.undo_change,
+    Cause.ASSUMED_TIMES: ServiceFixer.own_advice,
     Cause.DATA_MOVED: data.data_moved,
     Cause.EMPTY_VOLUME: data.empty_volume,
     Cause.ALREADY_BROKEN: ServiceFixer.own_advice,
@@ -64,6 +67,8 @@ def proposals(problem: ServiceProblem, original: Scenario, current: Scenario) ->
         fixes = iter([more_managers(current, current.managers[-1])])
     elif problem.cause is Cause.QUORUM_IN_ZONE:
         fixes = iter([spread_managers(current, problem.subject)])
+    elif not problem.service:  # it has left the file
+        fixes = iter(())
     else:
         fixer = ServiceFixer(problem, original, current)
         fixes = (with_room_needed(fix, fixer) for fix in _SERVICE_FIXES[problem.cause](fixer))

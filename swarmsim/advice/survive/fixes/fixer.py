@@ -21,7 +21,7 @@ from swarmsim.text import join_and
 from ..experiment import FixExperiment
 from ..trial import ServiceProblem
 from .fix import Candidate, as_manual
-from .managers import more_managers
+from .managers import more_managers, with_labels_of
 
 #: Causes that can result from stopping the old container first.
 STOP_FIRST_CAUSES = (Cause.STOP_FIRST, Cause.ONE_WRITER, Cause.PINNED, Cause.SLOW_ROLLBACK, Cause.SLOW_RECOVERY)
@@ -132,6 +132,15 @@ class ServiceFixer:
             introduces = () if spare else (Cause.NO_ROOM,)
             yield self.set_key("deploy.placement.max_replicas_per_node", 1, trade_off, introduces)
 
+    def fewer_per_node(self) -> Iterator[Candidate]:
+        """Propose the lowest limit that keeps the replicas apart and leaves room for one more, if that is not 1."""
+        replicas, nodes = self.current.replicas or 0, len(self.current.eligible)
+        limit = math.ceil((replicas + 1) / max(nodes, 1))
+        if 1 < limit < (self.current.placement.max_replicas or math.inf) and limit < replicas:
+            trade_off = "a replica stays pending when the other nodes are full"
+            introduces = (Cause.NO_ROOM,) if limit * (nodes - 1) < replicas else ()
+            yield self.set_key("deploy.placement.max_replicas_per_node", limit, trade_off, introduces)
+
     def probe_sooner(self) -> Iterator[Candidate]:
         """Propose a `start_period`, during which probes run every 5 s instead of once per `interval`."""
         check = self.current.container.healthcheck
@@ -184,7 +193,7 @@ class ServiceFixer:
             yield replace(more_managers(current.scenario, template.name), where=where)
         else:
             experiment = FixExperiment(more_nodes=((template.name, "worker"),))
-            yield Candidate(f"add a worker like {template.name}", where, (), experiment)
+            yield Candidate(f"add a worker like {template.name}{with_labels_of(template)}", where, (), experiment)
 
     def provide_paths(self) -> Iterator[Candidate]:
         for path in self.current.custom_host_paths:
@@ -195,8 +204,9 @@ class ServiceFixer:
     def own_advice(self) -> Iterator[Candidate]:
         yield self.advice(self.problem.advice, "deploy")
 
-    def restore_setting(self) -> Iterator[Candidate]:
-        yield self.advice("undo the change, or accept it with --update-baseline", self.problem.keys.split()[0])
+    def undo_change(self) -> Iterator[Candidate]:
+        key = self.problem.keys.partition(" ")[0] or "image"
+        yield self.advice("undo the change, or accept it with --update-baseline", key)
 
     def fallback_advice(self) -> Iterator[Candidate]:
         yield from self.provide_paths()

@@ -1,6 +1,8 @@
 """Proposes changes to the managers: more of them, or in more zones."""
 
+from swarmsim.scenario.language.cluster_schema import HostConfig
 from swarmsim.scenario.loader import Scenario
+from swarmsim.text import join_and
 from ..experiment import FixExperiment
 from .fix import Candidate
 
@@ -10,7 +12,14 @@ def more_managers(scenario: Scenario, template: str) -> Candidate:
     current = len(scenario.managers)
     count = max(3, current + (2 if current % 2 else 1))
     experiment = FixExperiment(more_nodes=((template, "manager"),) * (count - current))
-    return Candidate(f"run {count} managers instead of {current}", None, (), experiment)
+    labels = with_labels_of(next(host for host in scenario.hosts if host.name == template), "the new ones ")
+    return Candidate(f"run {count} managers instead of {current}{labels}", None, (), experiment)
+
+
+def with_labels_of(template: HostConfig, subject: str = "") -> str:
+    """Name the labels that a fix copies to its new nodes, or return ""."""
+    labels = [f"{key}={value}" for key, value in template.labels.items()]
+    return f", {subject}with the label{'s' * (len(labels) > 1)} {join_and(labels, 9)}" if labels else ""
 
 
 def spread_managers(scenario: Scenario, label: str) -> Candidate:

@@ -62,6 +62,7 @@ def not_spread(fixer: ServiceFixer) -> Iterator[Candidate]:
         if len(current.eligible) > 2:  # one replica more than a majority of the managers
             yield from fixer.add_replicas(len(current.scenario.managers) // 2 + 2)
         if current.replicas and len(current.eligible) <= current.replicas:
+            yield from fixer.fewer_per_node()
             yield from fixer.add_node()
             yield fixer.advice("set max_replicas_per_node, and update with stop-first", "deploy.placement")
     yield fixer.advice(f"allow nodes with another {label}" if label else "add replicas", "deploy.placement")
