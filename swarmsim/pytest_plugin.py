@@ -42,7 +42,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("swarmsim")
     group.addoption("--swarmsim-seeds", metavar="SEEDS", help=seeds_help)
     parser.addini("swarmsim_seeds", seeds_help)
-    component_help = "run scenario files with this component or invariant, such as mine:BinPack"
+    component_help = "run scenario files and `docker_swarm` with this component or invariant, such as mine:BinPack"
     group.addoption("--swarmsim-component", metavar="MODULE:CLASS", action="append", default=[], help=component_help)
     strict_help = "also fail the runs that `swarmsim test --strict` fails"
     group.addoption("--swarmsim-strict", action="store_true", help=strict_help)
@@ -232,7 +232,7 @@ class ScenarioItem(pytest.Item):
 
     def runtest(self) -> None:
         record = self._run()
-        if record.is_pinned:
+        if record.pinned:
             self.user_properties.append(("pinned", record.reasons[0]))
             pytest.skip(record.reasons[0])
         if self.untested:
@@ -300,6 +300,7 @@ def docker_swarm(
         if marker.args:  # the only positional argument is the scenario
             settings |= dict(zip(["scenario"], marker.args, strict=True))
         settings |= marker.kwargs
+    settings["components"] = [*settings.get("components", ()), *request.config.getoption("--swarmsim-component")]
     with ServedSwarm(**settings) as swarm:
         environ = swarm.environ()
         for name in os.environ.keys() - environ.keys():

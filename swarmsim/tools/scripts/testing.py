@@ -38,7 +38,8 @@ class ServedSwarm:
     """A simulated swarm that serves the Docker API from a thread until `close()`. It is also a context manager.
 
     The arguments are the options of `swarmsim serve`. `images` has the `x-sim` settings of each image, and `cluster`
-    has the other keys of a scenario's `cluster:` section. `allow_daemons` has the addresses of `--allow-daemon`.
+    has the other keys of a scenario's `cluster:` section. `allow_daemons` has the addresses of `--allow-daemon`, and
+    `components` the classes of `--with-component`.
 
     Subprocesses run on simulated time, so a test is repeatable on Linux. If the test itself sleeps, that real time
     passes at `speed`, and runs differ.
@@ -58,12 +59,14 @@ class ServedSwarm:
         images: Mapping[str, Mapping[str, Any]] | None = None,
         cluster: Mapping[str, Any] | None = None,
         allow_daemons: str | Sequence[str] = (),
+        components: Sequence[type | str] = (),
     ) -> None:
         check_images(images or {})
         if scenario is None:
             start = empty_swarm(managers, workers, hosts, **cluster or {})
         else:
             start = _load(scenario, managers, workers, hosts).but(cluster=dict(cluster or {}))
+        start = start.using(components) if components else start
         if start.has_controller:  # the test chooses between `run` and `start_controller`
             start = start.but(command={"controller": False})
         if allow_daemons:

@@ -13,5 +13,4 @@ crash_points.py, crash_point_report.py
               `--crash-points`: repeats a run with the leader interrupted after each commit, and groups the results
 crash_point_targets.py
               the interface of what crash points interrupt: the leader, or the user's program
-rollouts.py   the commands that try a program with a slow and a failed rollout
 """

@@ -108,6 +108,8 @@ def summary(reports: list[FileReport], seconds: float, code: int, idle: Sequence
         parts.append(totals[-1] + (f" ({counts})" if counts else ""))
     runs = sum(record.state not in ("ERROR", "SKIPPED") for r in reports for record in r.runs)
     runs += sum(record.crash_points.runs for r in reports for record in r.runs if record.crash_points is not None)
+    if pinned := dict.fromkeys(subject for report in reports for subject in report.runs[0].pinned):
+        parts.append(f"so nothing tested {join_and(list(pinned), 3)}")
     parts += [f"{join_and(idle)} never acted"] if idle else []
     worst = worst_state(record for report in reports for record in report.runs)
     is_unknown = worst == "UNKNOWN" or (code == EXIT_FAILED and worst != "FAIL")

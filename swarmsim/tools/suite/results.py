@@ -48,7 +48,7 @@ class SuiteRun(RunRecord):
     conclusion: Conclusion | None = None  # None if the run did not finish
     reservations: tuple[str, ...] = ()  # the kinds of reservation of a PASS, such as "a caveat"
     is_strict: bool = False  # by the option, which `strict` records, or by the scenario
-    is_pinned: bool = False  # it is SKIPPED, because a component changes what the file pins
+    pinned: list[str] = field(default_factory=list)  # what it would test, if a component makes it SKIPPED
     is_component_error: bool = False  # it is an ERROR, because a component raised an exception during the run
     traceback: str = ""  # of the exception behind an ERROR or a BUG
     twice: bool = False  # the failure appeared only in the second run of `--twice`
@@ -58,7 +58,7 @@ class SuiteRun(RunRecord):
     assumed_cluster: str = ""  # the sentence that names the nodes, if they were assumed
     lowest_uptime: tuple[float, str] | None = None  # of a long run: the percentage, and its entry point or service
     uptime_notes: tuple[str, ...] = ()  # of a long run: its lost data, and the assumptions of its uptimes
-    rollout_note: list[str] = field(default_factory=list)  # its lines; see `rollouts.py`
+
     ended_at: int = 0  # in microseconds
     causes: frozenset[tuple[str, ...]] = frozenset()  # of the verdicts that did not pass; see `causes.py`
     rule: Rule | None = None  # the rule that a FAIL broke
@@ -140,7 +140,7 @@ class FileReport:
 
     @property
     def is_pinned(self) -> bool:
-        return all(run.is_pinned for run in self.runs)
+        return all(run.pinned for run in self.runs)
 
     @property
     def _first_of_worst(self) -> SuiteRun:
@@ -190,7 +190,7 @@ class FileReport:
 
     def head(self, groups: list[list[SuiteRun]] | None = None) -> str:
         """Return the text printed next to the state: the seeds and under-replicated times, or the error."""
-        failed_seeds = [run.seed for run in self.runs if run.state != "PASS" and not run.is_pinned]
+        failed_seeds = [run.seed for run in self.runs if run.state != "PASS" and not run.pinned]
         if groups and groups != self.failure_groups():
             failed_seeds = sorted(run.seed for runs in groups for run in runs)
         if self.state == "ERROR":
@@ -245,8 +245,7 @@ class FileReport:
         `groups` selects some of the `failure_groups`.
         """
         if self.state == "PASS":
-            rollout_note = next((run.rollout_note for run in self.runs if run.rollout_note), [])
-            return [*self._not_recovered(), *self._restarts(), *self._notes_on_crash_points(), *rollout_note]
+            return [*self._not_recovered(), *self._restarts(), *self._notes_on_crash_points()]
         if self.state == "SKIPPED":
             return []
         if self.state == "ERROR":

@@ -73,13 +73,15 @@ def run_one(
         scenario = load(spec)
         seed = scenario.seed if seed is None else seed
         if reason := _why_left_out(scenario, seed, has_script=stop is not None):
-            record = SuiteRun(spec, seed, "SKIPPED", [reason], is_pinned=True)
+            record = SuiteRun(spec, seed, "SKIPPED", [reason], pinned=_pinned(scenario))
         elif stop is not None:
             record = _run_with_script(spec, scenario, seed, strict, stop, twice)
         else:
             result = run(scenario, seed, gossip=with_routes and may_lose_routes(scenario), strict=strict)
             if result.why_skipped and result.state != "FAIL":
-                record = SuiteRun(spec, seed, "SKIPPED", [result.why_skipped], is_pinned=True, ended_at=result.ended_at)
+                record = SuiteRun(
+                    spec, seed, "SKIPPED", [result.why_skipped], pinned=_pinned(scenario), ended_at=result.ended_at
+                )
                 record.idle = _idle_components(result)
             else:
                 # A file of the suite, which has its own rule, exists to try its entries.
@@ -103,6 +105,12 @@ def _known_trials(scenario: Scenario, strict: bool) -> KnownTrials:
     return {}
 
 
+def _pinned(scenario: Scenario) -> list[str]:
+    from swarmsim.analysis.invariants.pins import untested_subjects
+
+    return untested_subjects(scenario)
+
+
 def _why_left_out(scenario: Scenario, seed: int, has_script: bool) -> str:
     """Say why a file that is skipped for its `pins` is not even run, or return ""."""
     if not (scenario.pins and scenario.components):
@@ -121,7 +129,6 @@ def _why_left_out(scenario: Scenario, seed: int, has_script: bool) -> str:
 def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool, stop: Path, twice: bool) -> SuiteRun:
     """Run the scenario with the user's script. Repeat a failing run, to detect a nondeterministic script."""
     from ..scripts.runs import NOT_REPEATED, SearchEnded
-    from .rollouts import untried_rollouts
 
     if stop.exists():
         return SuiteRun(spec, seed, "UNKNOWN", [f"after an earlier run, {NOT_REPEATED}"], strict=strict)
@@ -129,11 +136,9 @@ def _run_with_script(spec: RunSpec, scenario: Scenario, seed: int, strict: bool,
     try:
         script_run = runner.run(scenario, seed)
         record = _make_record(spec, judged(script_run.result, strict), use_mutants=False)
-        if record.state == "PASS":
-            record.rollout_note = untried_rollouts(spec, scenario, script_run)
-        elif scenario.has_controller:
+        if record.state != "PASS" and scenario.has_controller:
             record.reasons += [*(record.controller_lines() if script_run.verdict.passed else ()), *script_run.notes]
-        else:
+        elif record.state != "PASS":
             record.reasons += [*script_run.verdict.details, *script_run.notes, *script_run.last_lines]
         if (twice or record.state != "PASS") and not (script_run.result.is_in_doubt and record.state == "UNKNOWN"):
             rerun = judged(runner.run(scenario, seed).result, strict)

@@ -23,6 +23,7 @@ from tests.support.command import Command
 FILES = sorted(shipped.SUITE.rglob("*.yaml"))
 DOCS = Path(__file__).parents[3] / "docs"
 PYTHON_BLOCK = re.compile(r"^```python\n(.*?)^```$", re.DOTALL | re.MULTILINE)
+ONE_EACH = {"max_replicas_per_node": 1}
 BIN_PACK = "swarmsim.components:BinPack"
 WEB = {"cluster": {"managers": 1}, "services": {"web": {"image": "web:1"}}}
 EXPECTED_COUNTS = [(1, {}), (0, {}), (2, {"at": "8s"}), (1, {"at": "8s"})]
@@ -224,6 +225,7 @@ def test_a_skipped_file_fails_nothing_unless_all_are_skipped(command: Command, f
 
     assert (ran.code, by_pytest.returncode) == (code, code)
     assert "1 skipped" in ran.out
+    assert "replicas are spread" in ran.out.splitlines()[-1]
     assert "1 skipped" in by_pytest.stdout
 
 
@@ -256,6 +258,29 @@ def test_a_pinned_file_of_many_hours_is_not_run_with_a_dispatcher(duration: str,
     record = run_one(RunSpec("a.yaml").adding(with_component=["choices:TwoPeriods"]), 1)
 
     assert (record.state, record.ended_at > 0) == ("SKIPPED", is_run)
+
+
+def test_a_placement_that_gives_an_unsuitable_node_is_told_the_node_the_task_and_the_reason(command: Command) -> None:
+    choose = "def choose(self, task, nodes): return vars(self).setdefault('home', nodes[0])"
+    Path("homely.py").write_text(f"from swarmsim.components import Placement\nclass Mine(Placement):\n  {choose}\n")
+    web = {"image": "web:1", "deploy": {"replicas": 2, "placement": ONE_EACH}}
+    write("a.yaml", cluster={"managers": 3}, services={"web": web})
+
+    text = command("test a.yaml --with-component homely:Mine").text
+
+    assert re.search(r"gave \w+ for the task web\.\d, .*max replicas per node", text)
+
+
+@pytest.mark.parametrize(("options", "code"), [([], 0), (["--swarmsim-component", "idle:Mine"], 1)])
+def test_the_fixture_uses_the_component_of_the_option(options: list[str], code: int) -> None:
+    choose = "def choose(self, task, nodes): return None"
+    Path("idle.py").write_text(f"from swarmsim.components import Placement\nclass Mine(Placement):\n  {choose}\n")
+    write("a.yaml")
+    test = "def test_web(docker_swarm):\n  docker_swarm.step('20s')\n  assert docker_swarm.running('web')\n"
+    Path("test_web.py").write_text(f"import pytest\n@pytest.mark.swarmsim('a.yaml')\n{test}")
+    arguments = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", *options, "test_web.py"]
+
+    assert subprocess.run(arguments, capture_output=True, check=False).returncode == code
 
 
 def test_a_passing_test_that_is_no_scenario_does_not_hide_that_all_were_skipped() -> None:

@@ -70,5 +70,18 @@ class CustomPlacer:
             self._last_refusal = f"{self._name} chose none of {len(suitable)} that suit"
             self.declined[task.id] = tuple(sorted((info.node.hostname for info in suitable), key=natural_key))
         elif not any(node is offered for offered in suitable):
-            raise ComponentError.at(self._placement.choose, f"`choose` gave {node!r}; return one of `nodes`, or None")
+            text = f"`choose` gave {self._describe(node, task)}; return one of `nodes`, or None"
+            raise ComponentError.at(self._placement.choose, text)
         return node
+
+    def _describe(self, node: object, task: Task) -> str:
+        """Say why the result of `choose` is not among the nodes that it was offered."""
+        if not isinstance(node, NodeInfo):
+            return repr(node)
+        known = (each for each in self._candidates if each.info.node.id == node.node.id)
+        verdict, refused = next(map(self._tree.current_verdict, known), PASSED), zero_counts()
+        why = "that object is from an earlier call"
+        if verdict != PASSED:
+            refused[verdict] += 1
+            why = f"it does not suit the task ({explanation(refused)})"
+        return f"{node.node.hostname} for the task {task.name}, but {why}"
