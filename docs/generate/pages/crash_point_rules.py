@@ -90,7 +90,7 @@ A PASS does not cover:
 - a kill in the middle of a read, or a task that is pending or slow to start, unless your scenario causes that;
 - damage that is repaired later, unless it breaks a condition with `from`;
 - a needless restart that only repeats an earlier one;
-- a rollout that fails or never ends; the report gives [commands](../controllers.md#slow-and-failed-rollouts) for that;
+- a rollout that fails or never ends; [`explore`](../scripts.md#explore) tries that;
 - a program's own files, and what it sends to other servers;
 - interruptions at `docker run`, `exec`, `kill` and other requests that change only one node.
 

@@ -11,11 +11,14 @@ JUDGED = """\
 the exit code | `expect` and all checks; FAIL in a [crash loop](#a-controllers-run); UNKNOWN if no write \
 was accepted, unless an expectation has `nothing_happens: true` |
 | the same, with `command.fault` or a scenario that `explore` saved | the same, but an error exit \
-[excuses](../scripts.md#after-a-failure) `expect`, *convergence*, *applications* and *harm* | as in `run` |
+[excuses](../scripts.md#after-a-failure) `expect`, *convergence*, *applications* and *harm* | as in `run` or \
+`explore` |
 | `explore`, undisturbed | as in `run`, but an expectation may be untested; no faults are tried unless it passes | \
-not available |
+the same |
 | `explore`, with a generated fault | as in a saved scenario, but without *convergence*, *applications* and \
-*timeline* | not available |
+*timeline* | only its conduct, and a crash loop |
+| `explore`, in a [situation](#situations) | only its exit code, its own damage and its conduct | as with a generated \
+fault |
 | `--crash-points`, undisturbed | as in `run`, after up to three more runs if it exits with an error | as in `run` |
 | a crash point | it is run again after an error, so its exit code excuses nothing; [the checks, `expect` about the \
 end, and the same end as undisturbed](crash-point-rules.md#the-verdict) | the same rules for the end; FAIL in a \
@@ -27,6 +30,59 @@ goal; the scenario's `expect` is judged when the test ends | `result()` and `set
 
 Either program fails if it [tries another daemon](../scripts.md#dockers-configuration). A failure is UNKNOWN if the
 program waited for [a clock that is not simulated](../scripts.md#simulated-time)."""
+
+SITUATIONS = """\
+## Situations
+
+`explore` derives these from the writes of the undisturbed run, and tries each with the first seed.
+
+| Situation | Tried if the program | What is different |
+|---|---|---|
+| `missing` | writes a new image | The registry lacks that image. |
+| `late-crash` | writes a new image | Its containers crash 10 s after `monitor` has ended. |
+| `paused` | is a script that gives a service a new image | An earlier update has failed and is paused, and the new \
+image is missing. |
+| `full` | starts tasks of a service, or drains a node | One service uses `start-first`, and reserves all of a generic \
+resource `room`. |
+| `drained`, `down` | drains a node, or is a controller | The first such node, or the first worker, is drained or down \
+from the start. |
+| `other-client` | updates a service after at least 15 s, or 3 s for a controller, and not by a stack deploy | Another \
+client deploys that service first. |
+| `leader` | writes | The leader crashes for 30 s, 1 s after the first update. |
+| `restart` | is a controller | The engine of its manager restarts. |
+
+A script whose file has a timeline gets neither `paused` nor `down`. If a controller writes only at its start, every run
+gets the first of these changes to which it reacts: a worker is drained or lost, a service's `x-sim.load` rises, or a
+worker joins. For any other change, write a timeline.
+
+In a situation, a script that has not written for a minute sleeps for at least 4 s at a time. If yours counts more than
+300 polls, raise `command.time_limit`."""
+
+CONDUCT = """\
+## Conduct
+
+These rules hold for scripts and controllers in `explore`, `run`, `test` and the fixture. To accept one, list its name
+in `command.accept`.
+
+| Name | The program fails if |
+|---|---|
+| `undone-deploy` | it takes back a setting that another client deployed during its run, although no task of that \
+deploy had failed and `expect` does not ask for the old `image` |
+| `undone-drain` | it leaves a node active that somebody else had drained, and `expect` does not ask for that |
+| a key, such as `healthcheck` | a write other than a scale or a rollback [loses that \
+protection](findings.md#lost-protections) |
+| `broken-rollback` | it starts on a paused update, and ends by going back to that update's image |
+| `left-running` | it reports failure, and leaves a service that it has started and that its undisturbed run removes, \
+although its manager could answer |
+| `drain-without-room` | it drains a further node after a replica has lacked room for a minute, and exits with 0; a \
+replica that is pinned to one node does not count |
+| `no-reaction` | as a controller, it changes nothing from the start of a temporary fault until over a minute after \
+its end, but would without that fault |
+| `late-crash` | it exits with 0, and its new containers crash before that or within a minute; in the situation, a \
+later crash is a warning |
+
+`left-running` and `no-reaction` need a second run, which the fixture does not make. A scale that replaces every task is
+a warning. Nothing judges whether a down node is treated like a drained one."""
 
 CONTROLLER_RULES = """\
 ## A controller's run
@@ -40,10 +96,6 @@ The report has a note if its writes change nothing, or if a job was stopped befo
 `expect` is judged when the controller is stopped. If the swarm is still converging, the run continues, but only the
 built-in checks use that extra time. A scenario with `mtbf` cannot have expectations about the final state, because
 its failures continue to the end.
-
-The note on [slow and failed rollouts](../controllers.md#slow-and-failed-rollouts) does not fail a strict run, and is
-not in JSON or JUnit. Both its commands leave out the expectations that have a deadline or count events. Scaling a
-service and running a job do not count as rollouts.
 
 With pytest, a failed test shows the controller's last output. The test's own API requests do not count as the
 controller's, except with `port` or outside Linux."""
@@ -87,6 +139,8 @@ def page() -> Iterator[str]:
     yield "# Rules for programs"
     yield "These are the details of testing a [script](../scripts.md) or a [controller](../controllers.md)."
     yield JUDGED
+    yield SITUATIONS
+    yield CONDUCT
     yield CONTROLLER_RULES
     yield GOAL_RULES
     yield ERROR_RULES

@@ -8,7 +8,7 @@ The report of `--json` has these keys:
 - `components` has, for each of your classes, the number of finished `runs` and the number in which it `acted`.
 - `unused` lists the settings that had no effect in any run.
 - With a command after `--`, `write_faults` has the `total` and the number `tried`, and each failure has its
-  `write_fault`, or null.
+  `write_fault` and the situation or fault `when` it happens, or null.
 """
 
 import sys
@@ -32,7 +32,7 @@ from .parallelism import Dask, Jobs, runs_on
 from .parsing import reject_options
 from .progress import progress_bar
 from .report_options import Json, Junit, LogFile, Quiet, Strict
-from .script import AllowDaemon, NoCopy, XSim, script_of, with_script_options
+from .script import AllowDaemon, Controller, NoCopy, XSim, script_of, with_script_options
 from .seeds import seeds_option
 from .termination import Terminated
 from .times import parse_time
@@ -92,7 +92,9 @@ def explore(
             metavar="[FILE]", help="Take the cluster, services and rules from this file. Default: generate them."
         ),
     ] = None,
-    seeds: Annotated[str, seeds_option("Generate one scenario for each of these seeds.")] = "1..200",
+    seeds: Annotated[
+        str | None, seeds_option("Generate one scenario for each seed; default: 1..200, or 1..10 with a command.")
+    ] = None,
     for_: Annotated[
         str | None, typer.Option("--for", metavar="TIME", help="Stop starting new runs after this time, such as 10m.")
     ] = None,
@@ -122,12 +124,15 @@ def explore(
     x_sim: XSim = None,
     allow_daemon: AllowDaemon = None,
     no_copy: NoCopy = False,
+    controller: Controller = False,
 ) -> int:
     """Generate random scenarios, run them, and report those that the swarm does not recover from.
 
-    With `-- COMMAND`, it runs a deploy script with a fault on each of its writes, and then under random faults. It
-    reports when the exit code is misleading. A command cannot be combined with --matrix, --log, --dask, --compare or
-    --strict, and --matrix cannot be combined with --json, --log, --strict, --first, --for or --compare.
+    With `-- COMMAND`, it finds the bugs of a deploy script or controller: in situations that it derives from the
+    program's writes, with a fault on each write, and under random faults.
+
+    A command cannot be combined with --matrix, --log, --dask, --compare or --strict, and --matrix cannot be combined
+    with --json, --log, --strict, --first, --for or --compare.
     """
     from swarmsim.scenario.run_spec import script_suffix
     from swarmsim.tools.explore.component_counts import ComponentCounts
@@ -137,10 +142,10 @@ def explore(
     if quiet:
         reject_options({"--all": all_}, "--quiet")
     started = time.perf_counter()
-    seed_list = parse_seeds(seeds)
+    seed_list = parse_seeds(seeds if seeds is not None else "1..10" if ctx.meta.get("command") else "1..200")
     limit = parse_time("--for", for_)
     command = script_of(ctx)
-    overrides = with_script_options(overrides, command, x_sim, allow_daemon, no_copy)
+    overrides = with_script_options(overrides, command, x_sim, allow_daemon, no_copy, controller)
     switches = {"--strict": strict, "--compare": compare, "--no-compare": compare is False}
     if command:
         reject_options({"--matrix": matrix, "--log": log, "--dask": dask, **switches}, "a command")
@@ -148,8 +153,8 @@ def explore(
         reject_options({"--json": json_, "--log": log, "--for": for_, "--first": first, **switches}, "--matrix")
 
     base = _load_base(file, overrides, command)
-    if base is not None and base.has_controller:
-        raise SwarmsimError("`explore` takes no controller; use `swarmsim test` with --seeds or --crash-points")
+    if base is not None and base.has_controller and not command:
+        raise SwarmsimError("the scenario has a controller; add -- COMMAND")
     if base is not None:
         warn_of_unused(overrides, [base], has_clients=command is not None, has_report=True)
     outputs = Outputs({"log": log, "explore json": json_, "junit": junit}, force)

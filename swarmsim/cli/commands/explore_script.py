@@ -14,8 +14,10 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.scenario.saved_failures import without_variables
 from swarmsim.text import count_of
-from swarmsim.tools.explore.script_search import REPEATS, Case, CaseResult, ScriptSearch, violations_of
+from swarmsim.tools.explore.script_search import REPEATS, Case, CaseResult, ScriptSearch, evidence_of, violations_of
 from swarmsim.tools.explore.situations import SituationCounts
+from swarmsim.tools.scripts.command_verdict import HANG_VIOLATION
+from swarmsim.tools.scripts.records import CommandRun
 from swarmsim.tools.scripts.runs import NOT_REPEATED, CommandRunner, SearchEnded
 from .output import echo, write_numbered
 from .progress import progress_bar
@@ -27,6 +29,7 @@ MAX_LISTED = 8
 class ScriptSummary(NamedTuple):
     results: list[CaseResult]
     write_faults: int  # how many there are, whether or not they were tried
+    situations: list[str]  # their names
 
     @property
     def tried(self) -> int:
@@ -52,6 +55,7 @@ class ScriptSummary(NamedTuple):
             text = f"PASS: no violation in {scenarios}"
         if self.excused:
             text += f" · an expectation excused in {count_of(self.excused, 'run')}"
+        text += f" · {count_of(len(self.situations), 'situation')}" if self.situations else ""
         return text + (f" · {self.tried} of {self.write_faults} faults on writes tried" if self.write_faults else "")
 
     def test_cases(self, again: str) -> list[NamedRecord]:
@@ -59,6 +63,7 @@ class ScriptSummary(NamedTuple):
         cases = []
         for result in self.results:
             fault = f", {result.case.write_fault}" if result.case.write_fault else ""
+            fault += f", {result.case.situation.name}" if result.case.situation else ""
             cases.append(NamedRecord.like(result.record, f"seed {result.case.seed}{fault}", again))
         return cases
 
@@ -67,7 +72,7 @@ class ScriptSummary(NamedTuple):
         for result in self.results:
             tally.add(result.record.judgement, result.record.seed)
         failed = [result for result in self.results if result.record.state != "PASS"]
-        failures = [{**result.record.to_json(), "write_fault": result.case.write_fault} for result in failed]
+        failures = [{**r.record.to_json(), "write_fault": r.case.write_fault, "when": r.hit or None} for r in failed]
         common = {**tally.to_json(), "situations": SituationCounts().to_json(), "unused": [], "failures": failures}
         return {**common, "write_faults": {"total": self.write_faults, "tried": self.tried}, "excused": self.excused}
 
@@ -88,14 +93,9 @@ def explore_script(
     results: list[CaseResult] = []
     if search.random_faults is None:
         echo("the command does not pass without any generated fault, so no others are tried")
-        results.append(CaseResult.of(Case(seeds[0]), base.file, run))
+        results.append(CaseResult.of(Case(seeds[0], situation=search.change), base.file, run, is_first=True))
     else:
-        if not quiet:
-            echo(f"without generated faults, the command {run.verdict.seen}")
-        if search.runner.goal is not None and search.runner.goal.state is None:
-            echo("warning: no successful deployment was seen, so only the report of this failure is tested")
-        if base.budget.only:
-            echo("warning: no faults on single writes are tried, because the file has `budget.only`")
+        _introduce(search, run, quiet)
     if not quiet:
         for note in run.notes:
             echo(note)
@@ -118,7 +118,21 @@ def explore_script(
         if search.write_faults:
             echo("not tried: killing the command between its writes; `swarmsim test --crash-points` does that")
     _report_failures(search, results, out)
-    return ScriptSummary(results, len(search.write_faults))
+    return ScriptSummary(
+        results, len(search.write_faults), [r.case.situation.name for r in results if r.case.situation]
+    )
+
+
+def _introduce(search: ScriptSearch, run: CommandRun, quiet: bool) -> None:
+    base = run.result.scenario
+    if not quiet:
+        echo(f"without generated faults, {'' if base.has_controller else 'the command '}{run.verdict.seen}")
+        if search.change:
+            echo(f"to give it something to do, {search.change.sentence} in every run")
+    if search.runner.goal is not None and search.runner.goal.state is None:
+        echo("warning: no successful deployment was seen, so only the report of this failure is tested")
+    if base.budget.only:
+        echo("warning: no situations and no faults on single writes are tried, because the file has `budget.only`")
 
 
 def _announce(result: CaseResult) -> None:
@@ -154,13 +168,17 @@ def _report_failures(search: ScriptSearch, results: list[CaseResult], out: str) 
 def _report(search: ScriptSearch, failures: list[CaseResult], out: str, may_repeat: bool) -> None:
     """Report one way in which the command fails: the fewest faults that show it, its output, and how to repeat it."""
     scenarios = [(search.scenario_for(failure.case), failure) for failure in failures]
-    data, example = min(scenarios, key=lambda pair: (not pair[1].ends_search, len(pair[0].get("timeline") or ())))
-    record, last_lines, remarks = example.record, example.last_lines, []
+    data, example = min(
+        scenarios, key=lambda pair: (not pair[1].ends_search, not pair[1].hit, len(pair[0].get("timeline") or ()))
+    )
+    record, last_lines, evidence, remarks = example.record, example.last_lines, example.evidence, []
     texts = [finding.text for finding in record.judgement.findings]
-    if may_repeat and record.state == "FAIL":  # repeating a run whose process died would kill this one too
-        data, failed, is_deterministic = search.confirm(data, record.cause)
+    is_slow = record.cause == HANG_VIOLATION and example.hit  # and it has no faults to minimize
+    if may_repeat and record.state == "FAIL" and not is_slow:  # repeating a run whose process died would kill this one
+        data, failed, is_deterministic = search.confirm(data, record.cause, has_random_faults=not example.hit)
         if failed:
             texts, last_lines = [problem.text for problem in violations_of(failed[0])], failed[0].last_lines
+            evidence = evidence_of(failed[0])
         if not (failed and is_deterministic):
             rate = f"{len(failed)} of {REPEATS} repetitions failed in this way"
             remarks.append(f"the command is not deterministic: its requests differ from run to run; {rate}")
@@ -169,7 +187,8 @@ def _report(search: ScriptSearch, failures: list[CaseResult], out: str, may_repe
     details = [
         *_limited([f"also: {text}" for text in texts[1:]]),
         *([f"when {example.hit}"] if example.hit else []),
-        *(f"with {as_flow(entry)}" for entry in data.get("timeline") or ()),
+        *(f"with {as_flow(entry)}" for entry in data.get("timeline") or () if not example.case.situation),
+        *evidence,
         *last_lines,
         *remarks,
         *_limited(others),
@@ -187,6 +206,6 @@ def _limited(lines: list[str]) -> list[str]:
 def _save(search: ScriptSearch, data: dict[str, Any], finding: str, out: str) -> str:
     """Save the scenario of a failure, and return the command that runs it."""
     path, command = str(Path(out) / f"explore-{data['seed']}.yaml"), search.runner.command
-    comments = ["Question: does the command's exit code tell the truth?", f"Found:    {finding}"]
+    comments = ["Question: does the command do no harm, and tell the truth?", f"Found:    {finding}"]
     data = relocate_paths(with_recorded_command(data, command), search.file, path)
     return RunSpec(write_numbered(path, as_file(data, comments)), script=command).command()

@@ -23,6 +23,7 @@ from pydantic import (
 )
 
 from swarmsim.api import behaviour
+from swarmsim.api.findings import PROTECTIVE_KEYS
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.states import TaskState, UpdateState
 from swarmsim.api.values import is_integer, parse_duration
@@ -431,6 +432,13 @@ class ProgramCrashPoint(ScenarioModel):
     )
 
 
+#: See docs/reference/programs.md#conduct.
+CONDUCT_RULES = (
+    "undone-deploy", "undone-drain", "broken-rollback", "left-running", "drain-without-room", "no-reaction",
+    "late-crash",
+)  # fmt: skip
+
+
 class CommandConfig(ScenarioModel):
     """The settings for testing a user's command (docs/scripts.md). `run` is only a record, and is never executed."""
 
@@ -466,6 +474,13 @@ class CommandConfig(ScenarioModel):
     fault: WriteFault | None = Field(default=None, description="A fault that hits one of the command's requests.")
     generated: StrictBool = Field(
         default=False, description="Saved by `explore`. The faults count as generated, so a script may report failure."
+    )
+    situation: StrictStr = Field(
+        default="", description="Saved by `explore`. In a situation, only the command itself is judged."
+    )
+    after: StrictStr = Field(default="", description="The name of the timeline entry after which the command starts.")
+    accept: tuple[Literal[*CONDUCT_RULES, *PROTECTIVE_KEYS], ...] = Field(  # type: ignore[valid-type]
+        default=(), description="The rules of conduct that the command may break, and the settings that it may drop."
     )
     crash_point: ProgramCrashPoint | None = Field(default=None, description="Saved by `test --crash-points`.")
     changes: dict[str, StrictInt] | None = Field(

@@ -62,6 +62,10 @@ class CommandSession:
     async def await_services(self) -> None:
         """Wait until the scenario's services run and its jobs are done, or until the first timeline entry fires."""
         simulation, timeline = self.simulation, self.simulation.timeline
+        if after := (simulation.scenario.command or CommandConfig()).after:
+            if after not in timeline.states:
+                raise SwarmsimError(f"`command.after`: no timeline entry has the name `{after}`")
+            return await self._await_entry(timeline.states[after])
         jobs = time_of_jobs(simulation.scenario.services.values())
         while not simulation.stopped:
             # Step to a multiple of 100 ms, so that the start time does not depend on gossip.
@@ -145,6 +149,7 @@ class CommandSession:
             await finished.finish(code)
         elif not self._in_background:
             finished.ended_at, finished.has_acted = self.simulation.now, bool(finished.requests)
+            finished.read_final_state()
             await controller.settle(finished)
         return finished
 

@@ -13,7 +13,6 @@ from swarmsim.analysis.history.endings import has_finished
 from swarmsim.analysis.judging.generated_text import Patterns, generalize
 from swarmsim.api.image_names import normalize_reference
 from swarmsim.api.values import Micros, format_duration
-from swarmsim.scenario.language.schema import CommandConfig
 from swarmsim.text import format_length
 from ..serve.write_log import SentWrite
 from .damage import own_damage
@@ -42,8 +41,8 @@ class Goal:
     @classmethod
     def of(cls, done: FinishedCommand) -> Goal:
         was_stopped = done.hung_after or done.given_up
-        has_failed = was_stopped or Judge(done).failures() or (done.exit_code and done.had_setback)
-        seed, state = done.server.simulation.seed, None if has_failed else done.state
+        has_failed = not done.is_controller and (Judge(done).failures() or (done.exit_code and done.had_setback))
+        seed, state = done.server.simulation.seed, None if was_stopped or has_failed else done.state
         facts, deployed = done.seen_facts | done.state.final, list(done.deployments.current)
         return cls(seed, state, facts, deployed, done.log.writes, done.step_targets, done.stops)
 
@@ -82,7 +81,8 @@ class Judge:
         name = min(self.done.awaited, default="")
         history = History(self.done.server.simulation.trace)
         if name not in history.services.by_name:
-            reason += "; if it is meant to keep running, use `swarmsim test` with --controller"
+            if not self.done.has_generated_fault:
+                reason += "; if it is meant to keep running, add --controller"
         elif has_finished(history, name):
             reason = "the docker client waits for {service}, which has finished and is not restarted"
             reason += "; give it `mode: replicated-job`, or use --detach"
@@ -119,6 +119,8 @@ class Judge:
 
     def _wrong_failure(self) -> list[Violation]:
         done, goal, code = self.done, self.goal, self.done.exit_code
+        if done.config.situation and (goal is None or done.config.after):
+            return []  # it may refuse to work in the state that it finds
         if goal is None or not goal.writes:
             is_cut_short = done.had_setback or (done.had_faults and not done.deployments.current)
         else:  # writes are counted, because a command that drains and activates a node ends where it began
@@ -153,6 +155,7 @@ class Judge:
         """Return the command's deployments that failed. Without a goal to compare with, a refused one counts too."""
         deployments = self.done.deployments
         problems = list(deployments.failures(self.done.ended_at, not self.as_test, bool(self.done.exit_code)))
+        problems = [each for each in problems if each.kind != "crashes" or not self.may_miss_crash(each.service)]
         if self.goal is not None:
             return problems
         for write in self.done.log.refused:
@@ -162,10 +165,17 @@ class Judge:
                 problems.append(Problem(write.name, "not-deployed", f"the request to {write} failed: {write.error}"))
         return problems
 
+    def may_miss_crash(self, service: str) -> bool:
+        """The situation chooses the time of the crash, so only one that the script could have seen counts."""
+        done = self.done
+        is_after_exit = done.deployments.current[service].crashed_at > done.ended_at
+        return "late-crash" in done.config.accept or (done.config.situation == "late-crash" and is_after_exit)
+
     def differences(self) -> Iterator[Problem]:
         if (goal := self.goal) is None or self.done.is_swarm_dissolved:
             return
         skipped = goal.step_targets ^ self.done.step_targets  # if a fault stops a step, the command is not to blame
+        skipped |= self.done.down_at_start
         seen = {goal.general_name("service", name) for name in self.done.deployments.current}
         if goal.state:
             for fact, text in differences(self.done.state, goal.state, goal.patterns):
@@ -185,7 +195,7 @@ class Judge:
                 yield Problem(name, "not-deployed", text)
 
     def _unmet_declarations(self) -> Iterator[Problem]:
-        for name, image in (self.done.server.simulation.scenario.command or CommandConfig()).deploys.items():
+        for name, image in self.done.config.deploys.items():
             latest = self.done.deployments.latest.get(name)
             if latest is None or latest.action == "REMOVE":
                 yield Problem(name, "not-as-declared", f"there is no service {name}")

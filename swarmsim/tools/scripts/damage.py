@@ -22,6 +22,7 @@ def own_damage(done: FinishedCommand, goal: State | None) -> Iterator[Violation]
     for kind, name in _stopped_by_command(done):
         if kind == "node":
             is_damage = done.was_answered and Fact(kind, name, "Availability", "drain") not in wanted.final
+            is_damage &= name not in done.down_at_start
             what = f"left {name} drained"
         else:
             should_run = Fact(kind, name) in wanted.final and not wanted.is_at_zero(name)

@@ -6,10 +6,12 @@ from dataclasses import dataclass
 from typing import IO, NamedTuple
 
 from swarmsim.analysis.checks.verdict import Verdict
+from swarmsim.analysis.checks.violation import Violation
 from swarmsim.api.values import Micros
 from swarmsim.errors import ApiError
 from swarmsim.runner.live import Simulation
 from swarmsim.runner.result import Result
+from swarmsim.scenario.language.schema import CommandConfig
 from swarmsim.scenario.steps.daemon.rules import Daemon
 from swarmsim.trace.events import HostCrashed, StepAnswered
 from ..serve.read_log import ReadLog
@@ -48,6 +50,9 @@ class FinishedCommand:
         self.last_output = ""  # up to the last of `exits`, or else to the end
         self.given_up = ""  # why the watchdog stopped it, as a phrase that can follow "the command"
         self.verdicts_at_stop: list[Verdict] = []  # see `Result`
+        self.unlike_undisturbed: list[Violation] = []  # see `comparisons.py`
+        self.how_to_accept = ""
+        self.down_at_start = {name for name, host in simulation.cluster.hosts.items() if not host.up}
         self.started_at = self.ended_at = simulation.now
         self.requests: list[Micros] = []
         self.state = State(facts := read_facts(server), facts)
@@ -119,12 +124,18 @@ class FinishedCommand:
         await self.server.control.settle()
         self.deployments.observe()
         self._read_written_objects()
+        self.read_final_state()
+
+    def read_final_state(self) -> None:
         self.state = self.state._replace(final=read_facts(self.server))
 
     @property
+    def config(self) -> CommandConfig:
+        return self.server.simulation.scenario.command or CommandConfig()
+
+    @property
     def has_generated_fault(self) -> bool:
-        config = self.server.simulation.scenario.command
-        return self.log.hit is not None or bool(config and config.generated)
+        return self.log.hit is not None or self.config.generated
 
     @property
     def is_swarm_dissolved(self) -> bool:
@@ -197,6 +208,7 @@ class CommandRun:
     notes: list[str]  # messages about anything that was not simulated or not judged
     output: str = ""  # the end of the output, if it was captured
     excused: tuple[str, ...] = ()  # the expectations that it missed, but need not meet
+    how_to_accept: str = ""  # the line that accepts its conduct, if that has failed
 
     @property
     def passed(self) -> bool:

@@ -15,10 +15,14 @@ from swarmsim.runner.unused import unused_images
 from swarmsim.text import format_length, join_commas
 from ..serve.real_clocks import WITHOUT_PROC
 from .command_verdict import Judge
+from .conduct import restarting_scales, with_conduct
 from .controller import with_clock_caveat, with_controller
 from .damage import is_failed_canary
 from .records import CommandRun
 from .swarm_state import Fact, State, drained_nodes
+
+#: The checks that need not pass if `expect` need not.
+_EXCUSED = (Convergence.name, Applications.name, HARM)
 
 
 def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
@@ -28,10 +32,13 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
         raise server.bugs[0]
     facts = done.started_at, done.ended_at, done.requests, done.log.writes, done.may_have_escaped
     unused = [image.text for image in unused_images(server.images, server.simulation.cluster)]
+    unused += dict.fromkeys(restarting_scales(done))
     if done.is_controller:
-        result = _noting_stopped_jobs(with_controller(server.simulation.result(file), done))
+        result = replace(server.simulation.result(file), excused=_EXCUSED if done.config.generated else ())
+        result = _noting_stopped_jobs(with_controller(result, done))
         return _with_warnings(CommandRun(done.command, 0, result, *facts, []), [*unused, *_real_time_waits(judge)])
     result, notes, verdict = server.simulation.result(file), [], _verdict(judge)
+    verdict = verdict if judge.as_test else with_conduct(verdict, done, result)
     if WITHOUT_PROC in done.clock_problems:
         verdict = with_clock_caveat(verdict, [WITHOUT_PROC])
     if done.is_swarm_dissolved:
@@ -39,10 +46,11 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
         result = _before_teardown(result)
     warnings = [*done.clock_problems, *_real_time_waits(judge), *(_not_judged(judge) if verdict.passed else ())]
     may_miss_goal = done.exit_code and done.has_generated_fault and not judge.as_test
-    excused = (Convergence.name, Applications.name, HARM) if may_miss_goal else ()
+    excused = _EXCUSED if may_miss_goal or done.config.situation else ()
     result = replace(result, command=done.command, command_verdict=verdict, excused=excused)
     result.is_in_doubt = bool(done.clock_problems or done.given_up)
-    missed = tuple(v.name for v in result.standard_verdicts if v.expectation and not v.passed) if excused else ()
+    is_noted = excused and not done.config.situation
+    missed = tuple(v.name for v in result.standard_verdicts if v.expectation and not v.passed) if is_noted else ()
     warnings += [f"`{name}` is excused, as the command reported failure after a generated fault" for name in missed]
     judged = CommandRun(done.command, done.exit_code, result, *facts, notes, excused=missed)
     return _with_warnings(judged, warnings + unused)
@@ -117,6 +125,8 @@ def _not_judged(judge: Judge) -> Iterator[str]:
         for name in done.stopped_services:
             if Fact("service", name) in wanted.final and not (wanted.is_at_zero(name) or is_failed_canary(done, name)):
                 yield f"the command reported its failure, but left {name} without a running container"
+    elif done.config.situation and any(each.crashed_at for each in done.deployments.current.values()):
+        yield "the command exited with 0 before its release crashed; watch new tasks for longer than `monitor`"
     elif done.unfinished:
         yield f"the command did not wait for {join_commas(list(done.unfinished))}; `swarmsim run` would fail it"
     elif goal is None and done.had_faults and done.log.writes:

@@ -22,6 +22,7 @@ from ..serve.initial_scenario import prepare_for_serving
 from ..serve.server import Server
 from .command import open_session, use_command_clock
 from .command_verdict import Goal, Judge
+from .comparisons import left_running, missed_reactions, silent_since, started_and_left
 from .crash_points import ProgramPoints
 from .damage import own_damage
 from .records import CommandRun, FinishedCommand, read_output
@@ -66,6 +67,8 @@ class CommandRunner:
             done, output, notes = self._execute(scenario, seed, EPOCH, True, in_copy)
             if not (capture or done.given_up):
                 sys.stderr.write(output)
+            if done.requests and (since := silent_since(done)) is not None:
+                done.unlike_undisturbed += missed_reactions(done, since, self._run_without_faults(scenario, seed))
             return self._judged(scenario, None, done, output, notes)
         if not has_faults(scenario):
             done, output, notes = self._execute(scenario, seed, EPOCH, capture, in_copy)
@@ -103,13 +106,17 @@ class CommandRunner:
         return goal
 
     def _intent(self, scenario: Scenario, goal: Goal | None, done: FinishedCommand) -> State | None:
-        """Return the goal by which damage is judged. That can take a run in which no image is missing or broken."""
+        """Return the goal by which damage is judged. That can take a run in which no image or room is missing."""
         seed, state = done.server.simulation.seed, goal.state if goal else None
-        if (goal and state and goal.seed == seed) or done.may_have_escaped or not any(own_damage(done, state)):
+        if (goal and state and goal.seed == seed) or done.may_have_escaped:
+            return state
+        if not (any(own_damage(done, state)) or started_and_left(done)):
             return state
         cluster = {key: value for key, value in (scenario.data.get("cluster") or {}).items() if key not in _IMAGE_KEYS}
         command = {**(scenario.data.get("command") or {}), "images": {}}
         plain = Scenario.from_data({**scenario.data, "cluster": cluster, "command": command}, scenario.file)
+        if done.config.situation == "full":
+            plain = plain.but(cluster={"nodes": {name: {"generic_resources": ["room=1000"]} for name in plain.nodes}})
         return self._run_without_faults(plain, seed).state
 
     def _run_without_faults(self, scenario: Scenario, seed: int, epoch: int = EPOCH) -> Goal:
@@ -158,9 +165,12 @@ class CommandRunner:
         has_purpose = has_steps or scenario.data.get("expect") or (scenario.command and scenario.command.deploys)
         # At a crash point, the comparison with the undisturbed run finds the damage.
         intent = done.state if scenario.program_crash_point else self._intent(scenario, goal, done)
-        run = command_run_of(Judge(done, goal, must_deploy=not has_purpose, intent=intent), scenario.file)
+        done.unlike_undisturbed += left_running(done, intent)
+        must_deploy = not (has_purpose or done.config.situation)
+        run = command_run_of(Judge(done, goal, must_deploy=must_deploy, intent=intent), scenario.file)
         recorded = run.result.scenario.copy_with(origin=scenario.origin, stamp=scenario.stamp)
         run = replace(run, result=replace(run.result, scenario=recorded), notes=[*notes, *run.notes], output=output)
+        run.how_to_accept = done.how_to_accept
         if run.ends_search:
             raise SearchEnded(run)
         return run

@@ -107,6 +107,16 @@ def _service(spec: ServiceSpec) -> dict[str, Any]:
     }
 
 
+def settings_of(spec: ServiceSpec) -> dict[str, str]:
+    """Return what a deploy can set, by key. Each variable and label has a key of its own, such as `Env MODE`."""
+    settings: dict[str, str] = {}
+    for key, text in _keys_and_texts(_service(spec)):
+        if key not in (*_RENEWED, "Replicas"):
+            name = f"{key} {text.partition('=')[0].rpartition(' ')[2]}" if key.endswith(("Env", "Labels")) else key
+            settings[name] = f"{settings.get(name, '')} {text}"
+    return settings
+
+
 def _keys_and_texts(data: Any, parent: FieldPath = ()) -> Iterator[tuple[str, str]]:
     """Yield the dotted key and the text of each value in JSON data, with its position if that counts."""
     for path, value in leaves(data, parent):

@@ -44,6 +44,9 @@ FREE_CLOCK_READS, CLOCK_READ_LATENCY = 300, 100_000
 #: One sleep adds at most `MAX_COUNTED_SLEEP` toward the time limit. Time never jumps to the end of a sleep of
 #: `ENDLESS_SLEEP` or more.
 MAX_COUNTED_SLEEP, ENDLESS_SLEEP = 60_000_000, 30 * 86_400_000_000
+#: In a situation of `explore`, a command that has not written for `PATIENT_AFTER` sleeps for at least `SLOW_POLL`. That
+#: makes a hang cheaper, and still lets a command count 300 polls within the time limit.
+PATIENT_AFTER, SLOW_POLL = 60_000_000, 4_000_000
 #: Real seconds that a process must wait for something unknown before simulated time follows the wall clock.
 GRACE_SECONDS = 0.02
 #: Real seconds for which time stands still while a program awaits another server's answer, or works during a step.
@@ -95,6 +98,7 @@ class CommandClock:
         self._asked_at: float | None = None  # the real time since which another server's answer is awaited
         self._steps: dict[asyncio.Future[None], Micros] = {}  # the time at which each running step ends
         self._poll_count = 0  # requests since the last sleep or write
+        self._written_at: Micros = 0
         self._read_count = 0  # clock reads since the last sleep or request
         self._activity_count = 0  # increases whenever the command starts a request or a wait
         self._active_at = 0.0  # the real time of the last such start, or of the last jump
@@ -140,6 +144,7 @@ class CommandClock:
     # -- requests from the command --
     def next_request_delay(self, writes: bool) -> Micros:
         self._poll_count = 0 if writes else self._poll_count + 1
+        self._written_at = self.simulation.now if writes else self._written_at
         self._read_count = 0
         self._wake()
         if self._poll_count <= FREE_POLLS:
@@ -177,11 +182,18 @@ class CommandClock:
             writer.write(b"%d\n" % self.pacer.current_timestamp())
             if kind not in (b"now", b"problem", b"doubt"):
                 timer = CommandTimer(_peer_pid(writer), self.simulation.now + int(duration), kind == b"sleep")
+                if timer.is_sleep and self._polls_slowly():
+                    timer.until = max(timer.until, self.simulation.now + SLOW_POLL)
                 # In `timeout 5 sleep 5`, the limit starts first, so it must also end first.
                 if timer.is_sleep and any(other.until == timer.until and not other.is_sleep for other in self._timers):
                     timer.until += 1
                 await self._await_timer(timer, reader)
         writer.close()
+
+    def _polls_slowly(self) -> bool:
+        config = self.simulation.scenario.command
+        is_in_situation = config is not None and bool(config.situation) and not (config.controller or self.paced)
+        return is_in_situation and self.simulation.now - self._written_at > PATIENT_AFTER
 
     async def _await_timer(self, timer: CommandTimer, reader: asyncio.StreamReader) -> None:
         due = asyncio.ensure_future(self.pacer.sleep(timer.until - self.simulation.now, drives=False))

@@ -8,7 +8,7 @@ With `fail_rollout`, the request's new tasks fail to start until the command upd
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 from typing import Any
 
@@ -44,6 +44,9 @@ class SentWrite:
     starts_tasks: bool = False
     changes_nothing: bool = False
     drops_label: bool = False  # it removed the label of a `conflict`
+    #: The stored spec of a service or a node before and after the write.
+    old: ServiceSpec | NodeSpec | None = field(default=None, repr=False)
+    new: ServiceSpec | NodeSpec | None = field(default=None, repr=False)
 
     def __str__(self) -> str:
         return f"{self.action} {self.kind} {self.name}".rstrip()

@@ -59,7 +59,8 @@ def test_an_unchecked_write_is_found_and_named(cli: Any, monkeypatch: pytest.Mon
 @pytest.mark.slow
 @needs_cli
 def test_each_write_of_a_stack_deploy_is_hit_whatever_their_order(cli: Any) -> None:
-    Path("new.yml").write_text("services: {web: {image: 'shop:2'}, a: {image: 'a:1'}, b: {image: 'b:1'}}")
+    web = "{image: 'shop:2', deploy: {update_config: {failure_action: rollback}}}"
+    Path("new.yml").write_text(f"services: {{web: {web}, a: {{image: 'a:1'}}, b: {{image: 'b:1'}}}}")
     script = "until docker stack deploy -d -c new.yml shop; do sleep 5; done; sleep 60"
 
     cli(f"explore shop.yml --seeds 1 --json result.json -- sh -c '{script}'")
@@ -93,7 +94,7 @@ def test_a_run_that_leaves_the_simulation_after_a_fault_ends_the_search(cli: Any
     assert code == 1, output
     assert "other.sock" in output, output
     assert "not run again" in output, output
-    assert len(count.read_text()) == 3  # two runs without faults, and the first with one
+    assert len(count.read_text()) == 4  # two runs without faults, one situation, and the first fault on a write
 
 
 @pytest.mark.slow
@@ -141,5 +142,5 @@ def test_each_kind_of_failure_is_printed_once_before_the_search_ends(cli: Any, m
 
     lines = [line for line in output.splitlines() if " fails: exited with code 0" in line]
     assert lines, output
-    assert lines[0].startswith("when the request to update service shop_web")
+    assert lines[0].startswith("when ")
     assert len(lines) == len({line.partition(" fails: ")[2] for line in lines})

@@ -14,7 +14,7 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.scenario.loader import Scenario
 from swarmsim.tools.scripts.command_verdict import Goal
 from swarmsim.tools.scripts.records import CommandRun
-from swarmsim.tools.serve.write_log import select_write
+from swarmsim.tools.serve.write_log import SentWrite, select_write
 from swarmsim.world.sim import rng
 from ..budget import Budget, YamlDict
 
@@ -41,6 +41,8 @@ FAULTS = (
 )
 #: The range of a fault's duration in milliseconds. A command that retries for a minute outlasts any single fault.
 MIN_DURATION, MAX_DURATION = 3_000, 40_000
+#: A controller may repeat a write until the run ends. Only so many of its repetitions get faults.
+MAX_REPEATED_WRITES = 3
 
 
 @dataclass(frozen=True)
@@ -95,10 +97,12 @@ class RandomFaults:
         return named.get(target_kind) or random_source.choice(candidates)
 
 
-def write_faults(goal: Goal) -> Iterator[YamlDict]:
+def write_faults(writes: list[SentWrite], goal: Goal | None) -> Iterator[YamlDict]:
     """Yield each fault for each write of the run without faults, as a value for `command.fault`."""
-    for index, write in enumerate(goal.writes):
-        selection = select_write(goal.writes, index, goal.general_name(write.kind, write.name))
+    for index, write in enumerate(writes):
+        selection = select_write(writes, index, goal.general_name(write.kind, write.name) if goal else write.name)
+        if goal is None and selection.get("number", 1) > MAX_REPEATED_WRITES:
+            continue
         # Losing the answer to a refused write would be the same as losing the request.
         effects = {"lose_request": True, "lose_answer": not write.error, "fail_rollout": write.starts_tasks}
         for effect in filter(effects.get, effects):

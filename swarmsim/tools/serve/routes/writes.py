@@ -84,7 +84,8 @@ async def _perform_logged_write(
             await call.pacer.sleep(RESPONSE_DELAY)
             call.connection.transport.abort()
     write.starts_tasks = write.action != "rollback" and starts_tasks(before, log.service(write))
-    if old is not None and (new := log.spec_of(write.kind, write.name)) is not None:
+    write.old, write.new = old, (new := log.spec_of(write.kind, write.name))
+    if old is not None and new is not None:
         write.changes_nothing = old == new and not write.starts_tasks
         write.drops_label = write.action == "update" and OTHER_CLIENT_LABEL in old.labels.keys() - new.labels.keys()
     return outcome
