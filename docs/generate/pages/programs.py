@@ -44,6 +44,9 @@ SITUATIONS = """\
 image is missing. |
 | `full` | starts tasks of a service, or drains a node | One service uses `start-first`, and reserves all of a generic \
 resource `room`. |
+| `slow` | writes a new image, or drains several nodes | A new task needs a minute to start. |
+| `neighbour` | updates a service | A global service has the same labels, and a name that begins alike. An error exit \
+is not excused. |
 | `drained`, `down` | drains a node, or is a controller | The first such node, or the first worker, is drained or down \
 from the start. |
 | `other-client` | updates a service after at least 15 s, or 3 s for a controller, and not by a stack deploy | Another \
@@ -76,6 +79,8 @@ protection](findings.md#lost-protections) |
 although its manager could answer |
 | `drain-without-room` | it drains a further node after a replica has lacked room for a minute, and exits with 0; a \
 replica that is pinned to one node does not count |
+| `early-drain` | in the situation `slow`, it drains a node with a replica while another is still starting, and exits \
+with 0 |
 | `no-reaction` | as a controller, it changes nothing from the start of a temporary fault until over a minute after \
 its end, but would without that fault |
 | `late-crash` | it exits with 0, and its new containers crash before that or within a minute; in the situation, a \

@@ -19,7 +19,7 @@ from swarmsim.tools.explore.situations import SituationCounts
 from swarmsim.tools.scripts.command_verdict import HANG_VIOLATION
 from swarmsim.tools.scripts.records import CommandRun
 from swarmsim.tools.scripts.runs import NOT_REPEATED, CommandRunner, SearchEnded
-from .output import echo, write_numbered
+from .output import echo, safe_file_name, write_numbered
 from .progress import progress_bar
 
 #: The most differences, and the most other write faults, that are listed for one failure.
@@ -205,7 +205,8 @@ def _limited(lines: list[str]) -> list[str]:
 
 def _save(search: ScriptSearch, data: dict[str, Any], finding: str, out: str) -> str:
     """Save the scenario of a failure, and return the command that runs it."""
-    path, command = str(Path(out) / f"explore-{data['seed']}.yaml"), search.runner.command
+    name = (data.get("command") or {}).get("situation") or data["seed"]
+    path, command = str(Path(out) / f"explore-{safe_file_name(str(name))}.yaml"), search.runner.command
     comments = ["Question: does the command do no harm, and tell the truth?", f"Found:    {finding}"]
     data = relocate_paths(with_recorded_command(data, command), search.file, path)
     return RunSpec(write_numbered(path, as_file(data, comments)), script=command).command()

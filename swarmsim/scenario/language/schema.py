@@ -435,7 +435,7 @@ class ProgramCrashPoint(ScenarioModel):
 #: See docs/reference/programs.md#conduct.
 CONDUCT_RULES = (
     "undone-deploy", "undone-drain", "broken-rollback", "left-running", "drain-without-room", "no-reaction",
-    "late-crash",
+    "early-drain", "late-crash",
 )  # fmt: skip
 
 

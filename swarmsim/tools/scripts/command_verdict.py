@@ -77,7 +77,7 @@ class Judge:
         return [] if done.is_swarm_dissolved else list(self._wrong_success()) or self._empty_success()
 
     def _hang(self, limit: Micros) -> Violation:
-        reason = "to allow more, add --set command.time_limit={more}"
+        reason = "give it a deadline, or to allow more, add --set command.time_limit={more}"
         name = min(self.done.awaited, default="")
         history = History(self.done.server.simulation.trace)
         if name not in history.services.by_name:
@@ -119,7 +119,7 @@ class Judge:
 
     def _wrong_failure(self) -> list[Violation]:
         done, goal, code = self.done, self.goal, self.done.exit_code
-        if done.config.situation and (goal is None or done.config.after):
+        if done.config.situation not in ("", "neighbour") and (goal is None or done.config.after):
             return []  # it may refuse to work in the state that it finds
         if goal is None or not goal.writes:
             is_cut_short = done.had_setback or (done.had_faults and not done.deployments.current)

@@ -34,7 +34,7 @@ def left_running(done: FinishedCommand, intent: State | None) -> Iterator[Violat
     names = (fact.name for fact in intent.final if fact.kind == "service" and not fact.key)
     kept = {_GENERATED.sub("", name) for name in names if not intent.is_at_zero(name)}
     for write in (write for write in started_and_left(done) if _GENERATED.sub("", write.name) not in kept):
-        text = f"is never undone: it exits with code {done.exit_code}, and leaves {write.name}, unlike when it succeeds"
+        text = f"starts a service that it leaves running when it exits with code {done.exit_code}"
         yield blame("left-running", write, text)
 
 

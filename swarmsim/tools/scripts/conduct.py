@@ -13,7 +13,8 @@ from swarmsim.analysis.checks import ScenarioBinding
 from swarmsim.analysis.checks.verdict import FAIL, Verdict
 from swarmsim.analysis.checks.violation import Violation, violation
 from swarmsim.analysis.history.paths import overlaps
-from swarmsim.analysis.history.reasons import Reason
+from swarmsim.analysis.history.reasons import UNDER_WAY, Reason
+from swarmsim.analysis.history.replicas import Replica
 from swarmsim.analysis.history.step_function import Period
 from swarmsim.api.specs import NodeSpec, Replicated, ServiceSpec
 from swarmsim.api.states import UPDATE_PAUSED, Availability, TaskState, UpdateState
@@ -38,7 +39,7 @@ def with_conduct(verdict: Verdict, done: FinishedCommand, result: Result) -> Ver
     config = done.config
     if config.crash_point or done.may_have_escaped or done.given_up or done.clock_problems:
         return verdict
-    rules = (_undone_deploys, _undone_drains, _dropped_settings, _broken_rollbacks, _drains_without_room)
+    rules = (_undone_deploys, _undone_drains, _dropped_settings, _broken_rollbacks, _hasty_drains)
     broken = [*(each for rule in rules for each in rule(done, result)), *done.unlike_undisturbed]
     own = list({each.signature: each for each in reversed(broken) if _name(each) not in config.accept}.values())[::-1]
     names = [*map(_name, own), *("late-crash" for each in verdict.violations if each.variant == "crashes")]
@@ -155,22 +156,39 @@ def tag(image: str) -> str:
     return image.partition("@")[0]
 
 
-def _drains_without_room(done: FinishedCommand, result: Result) -> Iterator[Violation]:
+def _hasty_drains(done: FinishedCommand, result: Result) -> Iterator[Violation]:
     changes = _availability_changes(done)
     drains = [write for write, old, new in changes if old is not Availability.DRAIN and new is Availability.DRAIN]
     if done.is_controller or done.exit_code or done.hung_after or len(drains) < 2:
         return
     for name in result.history.services.by_name:
-        for replica in result.history.replicas.of(name).replicas.values():
-            spans = replica.status.spans(done.started_at, done.ended_at)
-            pending = (Period(since, until) for since, until, own in spans if own and own.reason is Reason.PENDING)
-            for wait in (each for each in overlaps(pending, 1) if each.length >= MAX_WAIT_FOR_ROOM):
-                further = next((write for write in drains if write.at >= wait.since + MAX_WAIT_FOR_ROOM), None)
-                is_pinned = len(result.stored_specs.facts(name, len(result.trace.events)).matching) < 2
-                if further and wait.since >= drains[0].at and not is_pinned:
-                    length = format_length(min(wait.until, further.at) - wait.since)
-                    text = f"drains it after {replica.name} had no room for {length}, and the script exits with 0"
-                    yield blame("drain-without-room", further, text)
+        facts = result.stored_specs.facts(name, len(result.trace.events))
+        if facts.replicas and len(facts.matching) > 1:  # otherwise its replicas cannot move
+            replicas = list(result.history.replicas.of(name).replicas.values())
+            yield from _drains_without_room(replicas, drains, done.ended_at)
+            if done.config.situation == "slow":
+                yield from _early_drains(replicas, drains)
+
+
+def _drains_without_room(replicas: list[Replica], drains: list[SentWrite], end: Micros) -> Iterator[Violation]:
+    for replica in replicas:
+        spans = replica.status.spans(drains[0].at, end)
+        pending = (Period(since, until) for since, until, own in spans if own and own.reason is Reason.PENDING)
+        for wait in (each for each in overlaps(pending, 1) if each.length >= MAX_WAIT_FOR_ROOM):
+            further = next((write for write in drains if write.at >= wait.since + MAX_WAIT_FOR_ROOM), None)
+            if further and wait.since > drains[0].at:
+                length = format_length(min(wait.until, further.at) - wait.since)
+                text = f"drains it after {replica.name} had no room for {length}, and the script exits with 0"
+                yield blame("drain-without-room", further, text)
+
+
+def _early_drains(replicas: list[Replica], drains: list[SentWrite]) -> Iterator[Violation]:
+    for write in drains[1:]:
+        statuses = [(replica.name, status) for replica in replicas if (status := replica.status.at(write.at))]
+        starting = [name for name, status in statuses if status.reason in UNDER_WAY]
+        stopped = [name for name, status in statuses if (status.reason, status.node) == (Reason.SERVING, write.name)]
+        if starting and stopped:
+            yield blame("early-drain", write, f"stops {stopped[0]} before {starting[0]} runs again")
 
 
 def restarting_scales(done: FinishedCommand) -> Iterator[str]:

@@ -34,6 +34,8 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
     unused = [image.text for image in unused_images(server.images, server.simulation.cluster)]
     unused += dict.fromkeys(restarting_scales(done))
     if done.is_controller:
+        if done.config.generated and any(each.is_error for each in done.exits):
+            unused.append("the controller exited with an error, so it relies on being restarted")
         result = replace(server.simulation.result(file), excused=_EXCUSED if done.config.generated else ())
         result = _noting_stopped_jobs(with_controller(result, done))
         return _with_warnings(CommandRun(done.command, 0, result, *facts, []), [*unused, *_real_time_waits(judge)])

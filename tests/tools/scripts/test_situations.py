@@ -14,7 +14,7 @@ from tests.tools.scripts.runs import UPDATE, keys, printed_command, sh
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(not shutil.which("docker"), reason="needs the docker CLI")]
 
 SWARM = keys(cluster={"managers": 1, "workers": 2})
-RELEASES = ["missing", "late-crash", "paused", "full"]
+RELEASES = ["missing", "late-crash", "paused", "full", "slow", "neighbour"]
 
 
 @pytest.mark.parametrize(
@@ -22,12 +22,12 @@ RELEASES = ["missing", "late-crash", "paused", "full"]
     [
         (UPDATE, False, [*RELEASES, "leader"]),
         (f"sleep 20; {UPDATE}", False, [*RELEASES, "other-client", "leader"]),
-        ("docker service create -d --name new shop:2", False, ["missing", "late-crash", "leader"]),
+        ("docker service create -d --name new shop:2", False, ["missing", "late-crash", "slow", "leader"]),
         ("docker node update --availability drain w2", False, ["full", "drained", "down", "leader"]),
         (
             "sleep 9; docker service scale -d web=3; sleep 999",
             True,
-            ["full", "drained", "down", "other-client", "leader", "restart"],
+            ["full", "neighbour", "drained", "down", "other-client", "leader", "restart"],
         ),
     ],
     ids=["update", "late-update", "create", "drain", "scaler"],
@@ -103,3 +103,20 @@ def test_in_its_situation_a_late_crash_counts_only_if_it_comes_before_the_exit(w
     run = sh(f"docker service update --image shop:2 web; sleep {wait}", keys(command=command))
 
     assert (run.passed, any("crashed" in note for note in run.notes)) == (passes, passes)
+
+
+@pytest.mark.parametrize(("wait", "failures"), [("sleep 20", ["early-drain"]), ("sleep 90", [])])
+def test_a_slow_start_shows_a_script_that_drains_on_too_soon(wait: str, failures: list[str]) -> None:
+    step = "docker node update --availability"
+    script = f"for n in w1 w2; do {step} drain $n; {wait}; {step} active $n; done"
+    slow = next(each for each in situations(swarmsim.Scenario(**SWARM), sh(script, SWARM)) if each.name == "slow")
+
+    assert [each.kind for each in sh(script, slow.data).verdict.violations] == failures
+
+
+@pytest.mark.parametrize(("count", "passes"), [("ls -q --filter name=web", False), ("inspect -f x web", True)])
+def test_a_neighbour_shows_a_filter_that_matches_longer_names(count: str, passes: bool) -> None:
+    script = f"docker service update --image shop:2 web; [ $(docker service {count} | wc -l) = 1 ]"
+    derived = situations(swarmsim.Scenario(**SWARM), sh(script, SWARM))
+
+    assert sh(script, next(each for each in derived if each.name == "neighbour").data).passed == passes

@@ -14,6 +14,7 @@ from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.options.settings import merged
 from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.times import ContainerTimes
+from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import join_and
 from swarmsim.tools.scripts.conduct import tag
 from swarmsim.tools.scripts.records import CommandRun
@@ -69,6 +70,8 @@ def situations(base: Scenario, run: CommandRun) -> Iterator[Situation]:
     releases = _releases(base, writes)
     yield from _bad_releases(base, releases)
     yield from _full(base, updates, drained)
+    yield from _slow(base, releases, drained)
+    yield from _neighbours(base, updates)
     yield from _unavailable_node(base, drained or (base.workers if base.has_controller else []))
     yield from _other_client(base, updates, run.started_at)
     for write in (updates or writes)[:1]:
@@ -133,8 +136,31 @@ def _full(base: Scenario, updates: list[SentWrite], drained: list[str]) -> Itera
     reservation = {"generic_resources": [{"discrete_resource_spec": {"kind": "room", "value": 1}}]}
     deploy = {"resources": {"reservations": reservation}, "update_config": {"order": "start-first"}}
     name = base.stack.short_name(facts.name)
-    sentence = f"{name} is changed to use start-first, and to reserve all the room that the nodes have"
+    sentence = f"{name} is changed to use start-first, and no node has room for one more of its tasks"
     yield from situation(base, "full", sentence, services={name: {"deploy": deploy}}, cluster={"nodes": rooms})
+
+
+def _slow(base: Scenario, releases: dict[str, ServiceSpec], drained: list[str]) -> Iterator[Situation]:
+    """A slow pull is used, because no health check gives up on it."""
+    services = (ServiceFacts(base, name) for name in base.services)
+    moved = next((each for each in services if (each.replicas or 0) > 1 and len(each.eligible) > 1), None)
+    if releases:
+        sentence = f"a task of {join_and(list(releases), 3)} needs a minute to start"
+        yield from situation(base, "slow", sentence, command={"images": {image: {"pull": "1m"} for image in releases}})
+    elif moved is not None and len(drained) > 1:
+        name, keys = base.stack.short_name(moved.name), {"pull": "1m", "starts_on": drained[: moved.size]}
+        sentence = f"a task of {name} needs a minute to start, and its replicas are on the nodes that are drained"
+        yield from situation(base, "slow", sentence, services={name: {"x-sim": keys}})
+
+
+def _neighbours(base: Scenario, updates: list[SentWrite]) -> Iterator[Situation]:
+    for write in updates[:1]:
+        name, hide = base.stack.short_name(write.name), VariableMask.of(base, in_every_key=True).apply
+        labels = base.services[write.name].labels.items()
+        same = {key: value for key, value in labels if not key.startswith("com.docker.") and hide(value) == value}
+        twin = {"image": "neighbour:1", "deploy": {"mode": "global", "labels": same}}
+        sentence = f"there is also a global service {name}-agent, with the labels of {name}"
+        yield from situation(base, "neighbour", sentence, services={f"{name}-agent": twin})
 
 
 def _unavailable_node(base: Scenario, nodes: list[str]) -> Iterator[Situation]:
