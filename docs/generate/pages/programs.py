@@ -16,9 +16,9 @@ was accepted, unless an expectation has `nothing_happens: true` |
 | `explore`, undisturbed | as in `run`, but an expectation may be untested; no faults are tried unless it passes | \
 the same |
 | `explore`, with a generated fault | as in a saved scenario, but without *convergence*, *applications* and \
-*timeline* | only its conduct, and a crash loop |
-| `explore`, in a [situation](#situations) | only its exit code, its own damage and its conduct | as with a generated \
-fault |
+*timeline* | only the safety rules, and a crash loop |
+| `explore`, in a [situation](#situations) | only its exit code, its own damage and the safety rules | as with a \
+generated fault |
 | `--crash-points`, undisturbed | as in `run`, after up to three more runs if it exits with an error | as in `run` |
 | a crash point | it is run again after an error, so its exit code excuses nothing; [the checks, `expect` about the \
 end, and the same end as undisturbed](crash-point-rules.md#the-verdict) | the same rules for the end; FAIL in a \
@@ -61,8 +61,8 @@ worker joins. For any other change, write a timeline.
 In a situation, a script that has not written for a minute sleeps for at least 4 s at a time. If yours counts more than
 300 polls, raise `command.time_limit`."""
 
-CONDUCT = """\
-## Conduct
+SAFETY_RULES = """\
+## Safety rules
 
 These rules hold for scripts and controllers in `explore`, `run`, `test` and the fixture. To accept one, list its name
 in `command.accept`.
@@ -145,7 +145,7 @@ def page() -> Iterator[str]:
     yield "These are the details of testing a [script](../scripts.md) or a [controller](../controllers.md)."
     yield JUDGED
     yield SITUATIONS
-    yield CONDUCT
+    yield SAFETY_RULES
     yield CONTROLLER_RULES
     yield GOAL_RULES
     yield ERROR_RULES

@@ -432,8 +432,8 @@ class ProgramCrashPoint(ScenarioModel):
     )
 
 
-#: See docs/reference/programs.md#conduct.
-CONDUCT_RULES = (
+#: See docs/reference/programs.md#safety-rules.
+SAFETY_RULES = (
     "undone-deploy", "undone-drain", "broken-rollback", "left-running", "drain-without-room", "no-reaction",
     "early-drain", "late-crash",
 )  # fmt: skip
@@ -479,8 +479,8 @@ class CommandConfig(ScenarioModel):
         default="", description="Saved by `explore`. In a situation, only the command itself is judged."
     )
     after: StrictStr = Field(default="", description="The name of the timeline entry after which the command starts.")
-    accept: tuple[Literal[*CONDUCT_RULES, *PROTECTIVE_KEYS], ...] = Field(  # type: ignore[valid-type]
-        default=(), description="The rules of conduct that the command may break, and the settings that it may drop."
+    accept: tuple[Literal[*SAFETY_RULES, *PROTECTIVE_KEYS], ...] = Field(  # type: ignore[valid-type]
+        default=(), description="The safety rules that the command may break, and the settings that it may drop."
     )
     crash_point: ProgramCrashPoint | None = Field(default=None, description="Saved by `test --crash-points`.")
     changes: dict[str, StrictInt] | None = Field(

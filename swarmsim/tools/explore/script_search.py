@@ -17,9 +17,9 @@ from swarmsim.runner.batch.parallel_map import ParallelMap
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import format_seconds, join_and
 from ..scripts.command_verdict import HANG_VIOLATION
-from ..scripts.conduct import tag
 from ..scripts.records import CommandRun
 from ..scripts.runs import CommandRunner, SearchEnded, stop_file
+from ..scripts.safety_rules import tag
 from .component_counts import ComponentUse
 from .generators.program_situations import Situation, changes_to_react_to, open_ended, situations
 from .generators.scripts import RandomFaults, observe, write_faults
@@ -205,7 +205,11 @@ def evidence_of(run: CommandRun) -> list[str]:
     written = {write.name for write in applied if write.kind == "node"}
     nodes = (node for node in store.nodes.values() if node.hostname in written)
     left += sorted(f"{node.hostname} is {_AVAILABILITY[node.spec.availability.name]}" for node in nodes)
-    return [*lines, *([f"left: {'; '.join(left[:MAX_LEFT])}"] if left else []), *filter(None, [run.how_to_accept])]
+    return [
+        *lines,
+        *([f"in the end: {'; '.join(left[:MAX_LEFT])}"] if left else []),
+        *filter(None, [run.how_to_accept]),
+    ]
 
 
 def cause_of(command_run: CommandRun) -> str:

@@ -8,7 +8,7 @@ on simulated time (`stand_ins.py`, `shims/`). `records.py` keeps what the run di
 `deployments.py` whether the services were ready. `report.py` words the result. `testing.py` offers the same server as
 a pytest fixture.
 
-`conduct.py` and `comparisons.py` have the rules that hold for any program, whatever its purpose.
+`safety_rules.py` and `comparisons.py` have the rules that hold for any program, whatever its purpose.
 
 `controller.py` has the rules for a program that runs until the scenario ends, and `watchdog.py` stops one that spins.
 `crash_points.py` and `read_points.py` interrupt a program for `test --crash-points`.

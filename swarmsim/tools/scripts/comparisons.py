@@ -1,4 +1,4 @@
-"""The rules of conduct that need the program's undisturbed run (docs/reference/programs.md#conduct)."""
+"""The safety rules that need the program's undisturbed run (docs/reference/programs.md#safety-rules)."""
 
 import re
 from collections.abc import Iterator
@@ -8,9 +8,9 @@ from swarmsim.api.values import Micros
 from swarmsim.text import format_seconds
 from ..serve.write_log import SentWrite
 from .command_verdict import Goal
-from .conduct import blame
 from .controller import AFTERMATH
 from .records import FinishedCommand
+from .safety_rules import blame
 from .swarm_state import Fact, State, differences
 
 #: The parts of a name that can be a time or an ID.

@@ -16,8 +16,8 @@ from swarmsim.runner.result import Result
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import count_of, format_seconds
 from ..serve.real_clocks import Doubt
-from .conduct import with_conduct
 from .records import FinishedCommand, last_lines
+from .safety_rules import with_safety_rules
 
 #: Without `duration`, a controller has this long to react after the last entry and the last deadline.
 REACTION_TIME: Micros = 120_000_000
@@ -103,7 +103,7 @@ def with_controller(result: Result, done: FinishedCommand) -> Result:
         )
         problem = violation("controller-crash-loop", "{text}", text=seen, at=done.exits[-1].at)
         verdict = Verdict(COMMAND_VERDICT, FAIL, seen, details=output, violations=(problem,))
-    verdict = with_conduct(verdict, done, result)
+    verdict = with_safety_rules(verdict, done, result)
     if done.escapes:
         problems = tuple(violation("left-simulation", "{text}", text=text, at=done.ended_at) for text in done.escapes)
         verdict = replace(verdict, state=FAIL, seen=done.escapes[0], violations=problems)

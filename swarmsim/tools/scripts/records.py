@@ -208,7 +208,7 @@ class CommandRun:
     notes: list[str]  # messages about anything that was not simulated or not judged
     output: str = ""  # the end of the output, if it was captured
     excused: tuple[str, ...] = ()  # the expectations that it missed, but need not meet
-    how_to_accept: str = ""  # the line that accepts its conduct, if that has failed
+    how_to_accept: str = ""  # the line that accepts the safety rules that it broke
 
     @property
     def passed(self) -> bool:

@@ -15,10 +15,10 @@ from swarmsim.runner.unused import unused_images
 from swarmsim.text import format_length, join_commas
 from ..serve.real_clocks import WITHOUT_PROC
 from .command_verdict import Judge
-from .conduct import restarting_scales, with_conduct
 from .controller import with_clock_caveat, with_controller
 from .damage import is_failed_canary
 from .records import CommandRun
+from .safety_rules import restarting_scales, with_safety_rules
 from .swarm_state import Fact, State, drained_nodes
 
 #: The checks that need not pass if `expect` need not.
@@ -40,7 +40,7 @@ def command_run_of(judge: Judge, file: str = "Scenario") -> CommandRun:
         result = _noting_stopped_jobs(with_controller(result, done))
         return _with_warnings(CommandRun(done.command, 0, result, *facts, []), [*unused, *_real_time_waits(judge)])
     result, notes, verdict = server.simulation.result(file), [], _verdict(judge)
-    verdict = verdict if judge.as_test else with_conduct(verdict, done, result)
+    verdict = verdict if judge.as_test else with_safety_rules(verdict, done, result)
     if WITHOUT_PROC in done.clock_problems:
         verdict = with_clock_caveat(verdict, [WITHOUT_PROC])
     if done.is_swarm_dissolved:

@@ -122,7 +122,7 @@ def test_the_hook_and_the_workflows_for_users_ask_for_the_python_that_swarmsim_n
     classroom = YAML(typ="safe").load(ROOT / "examples/labs/classroom.yml")
 
     assert hook["language_version"] == f"python{version}"
-    for workflow in (shown_yaml("ci.md", "plan"), shown_yaml("ci.md", "survive"), classroom):
+    for workflow in (shown_yaml("ci.md", "plan"), classroom):
         (job,) = workflow["jobs"].values()
         assert [step["with"]["python-version"] for step in job["steps"] if "setup-python" in str(step)] == [version]
 

@@ -16,8 +16,8 @@ from swarmsim.scenario.workload.facts import ServiceFacts
 from swarmsim.scenario.workload.times import ContainerTimes
 from swarmsim.scenario.workload.variable_mask import VariableMask
 from swarmsim.text import join_and
-from swarmsim.tools.scripts.conduct import tag
 from swarmsim.tools.scripts.records import CommandRun
+from swarmsim.tools.scripts.safety_rules import tag
 from swarmsim.tools.serve.write_log import SentWrite
 from swarmsim.world.sim.registry import repository
 from ..budget import YamlDict

@@ -1,4 +1,4 @@
-"""Finds what no program should do, whatever its purpose and its exit code (docs/reference/programs.md#conduct).
+"""Finds what no program should do, whatever its purpose or exit code (docs/reference/programs.md#safety-rules).
 
 A rule's name is both the kind of its violation and the value of `command.accept` that turns it off.
 """
@@ -34,7 +34,7 @@ MAX_WAIT_FOR_ROOM: Micros = 60_000_000
 _WITH_OTHER_SETTINGS = ("full", "paused")
 
 
-def with_conduct(verdict: Verdict, done: FinishedCommand, result: Result) -> Verdict:
+def with_safety_rules(verdict: Verdict, done: FinishedCommand, result: Result) -> Verdict:
     """Add the violations of these rules to the verdict on a program, and the line that accepts them."""
     config = done.config
     if config.crash_point or done.may_have_escaped or done.given_up or done.clock_problems:

@@ -1,4 +1,4 @@
-"""Each rule of conduct fails a program that breaks it, passes one that does not, and can be accepted."""
+"""Each safety rule fails a program that breaks it, passes one that does not, and can be accepted."""
 
 import re
 import shutil
