@@ -5,6 +5,7 @@
     axes = plots.replicas(result, ax=ax, end=60)                # into your own axes, up to 60 s
     axes = plots.topology(trace, at=30, port=7946)              # reachability between hosts; it has no time axis
     figure = plots.logs(result, at=["0s", "crash", "end"])      # the Raft logs, on a slide
+    figure = plots.tasks(result, "web")                         # one service's tasks, on a slide
     figure = plots.messages(result, "raft", start=5, end=20)    # a sequence diagram; it repeats the run
 
 Each panel has its own file, which first prepares the data and then draws it. A panel function takes a `Result`, a
@@ -33,6 +34,7 @@ from .replicas import replicas
 from .run_figure import run_figure, save_run_figure
 from .stages import stages
 from .style import Picture
+from .tasks import tasks
 from .tasks_by_node import tasks_by_node
 from .topology import topology
 
@@ -62,6 +64,7 @@ __all__ = [
     "run_figure",
     "save_run_figure",
     "stages",
+    "tasks",
     "tasks_by_node",
     "topology",
 ]

@@ -216,7 +216,7 @@ def entries(
     """Plot faults and operator commands over time."""
     history = read(trace)
     since, until = plot_period(history, start, end)
-    windows = [_seen_from(w, since) for w in entry_windows(history, until) if max(w.start, w.until or 0) >= since]
+    windows = [seen_from(w, since) for w in entry_windows(history, until) if max(w.start, w.until or 0) >= since]
     axes = axes or ax
     width = style.AXIS_WIDTH if axes is None else style.width_of(axes)
     axes = style.panel_axes(axes, max(ROW_HEIGHT, strip_height(windows, until - since, width)))
@@ -227,7 +227,7 @@ def entries(
     return axes
 
 
-def _seen_from(window: EntryWindow, since: Micros) -> EntryWindow:
+def seen_from(window: EntryWindow, since: Micros) -> EntryWindow:
     """Return the part of a window from `since` on, with its times counted from there."""
     until = None if window.until is None else window.until - since
     return window._replace(start=max(0, window.start - since), until=until)

@@ -24,6 +24,7 @@ from . import style
 from .entries import entry_windows, shade_faults
 from .steps import RESOLUTION, Slab, downsample, line_width, min_visible_time, to_polygons
 from .style import BLACK, GREEN, INK, ORANGE, PURPLE, SMALL, SOFT, VERMILLION, LegendKey, Props
+from .task_lanes import NOTABLE
 from .time_axis import Time, axis_period, draw_time_axis, plot_end, plot_period
 
 MAX_STRIPS = 6
@@ -44,6 +45,7 @@ DASHED = (0, (3, 2))
 
 SERVING_KEY = LegendKey("serving", SERVING_FILL, GREEN)
 DESIRED_KEY = LegendKey("desired", BLACK, line=DASHED)
+BELIEVED_KEY = LegendKey("believed to run", "#7B3294", line=(0, (1, 1)))
 DEGRADED_KEY = LegendKey("degraded", "none", ORANGE, hatch="//////")
 DOWN_KEY = LegendKey("down", "#E58F78", "none")
 UNREACHABLE_KEY = LegendKey("unreachable", UNREACHABLE_FILL, ORANGE, hatch="+++")
@@ -76,12 +78,20 @@ class Label(NamedTuple):
 
 Outages = Mapping[str, Sequence[ServiceOutage]]  # by service
 CountSpan = tuple[Micros, Micros, TaskCounts]
+Belief = tuple[Micros, Micros, int]  # a period, and the managers' count in it
 CountToY = Callable[[float], float]  # maps a count to its y position in the service's row
 
 
 def count_spans(service: ServiceHistory, unreachable: StepFunction[int], end: Micros) -> list[CountSpan]:
     spans = joint_spans(0, end, service.serving, service.desired, unreachable)
     return [(a, b, TaskCounts(serving - cut, desired, cut)) for a, b, (serving, desired, cut) in spans]
+
+
+def wrong_beliefs(service: ServiceHistory, shown: Period) -> list[Belief]:
+    """Return the managers' count where it differs from what runs, for longer than a report takes."""
+    spans = joint_spans(shown.since, shown.until, service.listed, service.running)
+    shortest = max(NOTABLE, min_visible_time(shown.length))
+    return [(a, b, listed) for a, b, (listed, running) in spans if listed != running and b - a >= shortest]
 
 
 def choose_services(
@@ -160,7 +170,9 @@ def draw_services(
     spans = [count_spans(service, history.without_route(service.name), until) for service in shown]
     keys = [SERVING_KEY, DESIRED_KEY]
     for row, service in enumerate(shown):
-        y = _draw_strip(axes, row, service, spans[row], downtimes[service.name])
+        beliefs = wrong_beliefs(service, Period(since, until))
+        y = _draw_strip(axes, row, service, spans[row], downtimes[service.name], beliefs)
+        keys += [BELIEVED_KEY] if beliefs else []
         visible = [outage for outage in outages[service.name] if outage.until >= since]
         texts = [label._replace(at=max(label.at, since)) for label in _outage_labels(history, service.name, visible)]
         keys += _draw_partly_unreachable(axes, history, service.name, y, until)
@@ -185,9 +197,12 @@ def _draw_others(axes: Axes, text: str, count: int) -> None:
         axes.text(0.005, count + below / 2, text, transform=axes.get_yaxis_transform(), size=LABEL_SIZE, va="center")
 
 
-def _draw_strip(axes: Axes, row: int, service: ServiceHistory, spans: list[CountSpan], downtime: Downtime) -> CountToY:
+def _draw_strip(
+    axes: Axes, row: int, service: ServiceHistory, spans: list[CountSpan], downtime: Downtime, beliefs: list[Belief]
+) -> CountToY:
     # The top of the scale: the largest of all counts, where the unreachable tasks are stacked on the serving ones.
     peak = max(1, *(max(*counts, counts.serving + counts.unreachable) for _, _, counts in spans))
+    peak = max([peak, *(count for _, _, count in beliefs)])
 
     def y(number: float) -> float:
         return row + 1 - 0.06 - (1 - TOP_MARGIN - 0.06) * number / peak
@@ -204,11 +219,17 @@ def _draw_strip(axes: Axes, row: int, service: ServiceHistory, spans: list[Count
     _draw_line(axes, [(a, b, y(counts.serving)) for a, b, counts in spans], GREEN, "-", 1.6)
     if not service.is_job:
         _draw_line(axes, [(a, b, y(counts.desired)) for a, b, counts in spans], BLACK, DASHED, 0.9)
+    if beliefs:
+        starts, ends, heights = zip(*((a / 1e6, b / 1e6, y(count)) for a, b, count in beliefs), strict=True)
+        props: Props = {"color": BELIEVED_KEY.color, "linestyle": BELIEVED_KEY.line, "label": BELIEVED_KEY.label}
+        axes.hlines(heights, starts, ends, linewidth=2.2, zorder=2.3, **props)
     lasting = [counts for a, b, counts in spans if b - a > min_visible_time(axis_period(axes).length)]
     lowest = [outage.lowest for outage in downtime.outages]
     reached = [number for counts in reversed(lasting) for number in (counts.serving, counts.desired)]
     labeled: list[int] = []
-    for number in dict.fromkeys([0, min(peak, _scale_max(service)), *lowest, *reached]):
+    for number in dict.fromkeys(
+        [0, min(peak, _scale_max(service)), *lowest, *reached, *(count for _, _, count in beliefs)]
+    ):
         if all(abs(y(number) - y(other)) * style.row_height(axes) > 0.11 for other in labeled):
             labeled.append(number)
             style.draw_scale_label(axes, y(number), str(number), SCALE_SIZE)

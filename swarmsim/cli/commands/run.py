@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from swarmsim.scenario.loader import Scenario
     from .logs_option import LogsOption
     from .messages_option import MessagesOption
+    from .tasks_option import TasksOption
 
 
 @with_overrides()
@@ -72,6 +73,13 @@ def run(
             metavar="MOMENTS", help="Draw the Raft logs at up to six moments as the figure, such as 0s,crash,end."
         ),
     ] = None,
+    tasks: Annotated[
+        str | None,
+        typer.Option(
+            metavar="SERVICE[@AT[+FOR]]",
+            help="Draw a service's tasks, and what the managers believe, as the figure, such as web@10s+30s.",
+        ),
+    ] = None,
     x_sim: XSim = None,
     allow_daemon: AllowDaemon = None,
     no_copy: NoCopy = False,
@@ -84,8 +92,9 @@ def run(
     if quiet:
         reject_options({"--all": all_}, "--quiet")
     script = script_of(ctx)
-    reject_options({"--logs": logs is not None and messages is not None}, "--messages")
-    drawings = {"--messages": messages is not None, "--logs": logs is not None}
+    drawings = {"--messages": messages is not None, "--logs": logs is not None, "--tasks": tasks is not None}
+    if first := next(filter(drawings.get, drawings), None):
+        reject_options(drawings | {first: False}, first)
     wants_figure = not quiet or out is not None or figure is not None or any(drawings.values())
     has_no_figure = "" in (out, figure)
     reject_options(drawings if has_no_figure else {}, "an empty --out or --output")
@@ -97,7 +106,7 @@ def run(
     spec, scenario = spec.load_for_run(strict)
     warn_of_unused(overrides, [scenario], has_clients=script is not None, has_report=True)
     seed = scenario.seed if seed is None else seed
-    drawing = _read_drawing(messages, logs, scenario)
+    drawing = _read_drawing(messages, logs, tasks, scenario)
     if wants_figure:
         figure = figure_path(figure, out, f"{safe_file_name(scenario.name)}-{seed}.svg", force)
     paths = {"trace": trace, "recording": record, "html": html, "run json": json_, "junit": junit, "figure": figure}
@@ -168,7 +177,9 @@ def _test_causes(result: Result, of_all: bool) -> None:
         result.tested_causes = CauseSearch(result).causes_of([name for name in names if name in explained], {})
 
 
-def _read_drawing(messages: str | None, logs: str | None, scenario: Scenario) -> MessagesOption | LogsOption | None:
+def _read_drawing(
+    messages: str | None, logs: str | None, tasks: str | None, scenario: Scenario
+) -> MessagesOption | LogsOption | TasksOption | None:
     """Return the option that replaces the usual figure, if there is one."""
     if messages is not None:
         from .messages_option import MessagesOption
@@ -178,6 +189,10 @@ def _read_drawing(messages: str | None, logs: str | None, scenario: Scenario) ->
         from .logs_option import LogsOption
 
         return LogsOption(logs, scenario)
+    if tasks is not None:
+        from .tasks_option import TasksOption
+
+        return TasksOption(tasks, scenario)
     return None
 
 
