@@ -33,8 +33,9 @@ from .manager.orchestrator.global_service import GlobalOrchestrator
 from .manager.orchestrator.job import JobsOrchestrator
 from .manager.orchestrator.replicated import ReplicatedOrchestrator
 from .manager.orchestrator.restart import DelayedStart, RestartSupervisor
+from .manager.orchestrator.signals import Work
 from .manager.orchestrator.slot import Slot
-from .manager.orchestrator.task import StoreChange
+from .manager.orchestrator.task import StoreChange, is_global
 from .manager.orchestrator.task_reaper import TaskReaper
 from .manager.orchestrator.update import Updater
 from .manager.scheduler import Scheduler
@@ -155,6 +156,28 @@ class KeepsComponentsRunning(Manager):
     stop_order = ("dispatcher", "ca")
 
 
+class EdgeTriggered(ReplicatedOrchestrator):
+    """An orchestrator that reacts only to new commits, and so does not resume the previous leader's work.
+
+    The other components, including the jobs orchestrator, still read the store when they start. The first leader of a
+    new swarm sees every commit. A swarm that starts from a `now` section has a history, which its first leader misses.
+    """
+
+    def begin(self, out: Outbox) -> Work:
+        yield from ()
+
+
+class EdgeTriggeredGlobal(GlobalOrchestrator):
+    """The same for global services. It still lists the nodes and services, which it needs to handle later commits."""
+
+    def begin(self, out: Outbox) -> Work:
+        for node in self.store.nodes.values():
+            self._remember_node(node)
+        for service in filter(is_global, self.store.services.values()):
+            self._remember_service(service)
+        yield from ()
+
+
 # -- quirks --
 class StopsJobs(Manager):
     """A manager that stops its jobs orchestrator when it loses leadership (github:moby/swarmkit#3295)."""
@@ -186,6 +209,7 @@ class Rule(NamedTuple):
     fails: str  # the check or expectation that fails without the rule
     exact: bool = False  # True if healthy heartbeats may fail without the rule, so that all must be simulated
     quirk: bool = False
+    other_overrides: tuple[type, ...] = ()  # if other classes follow the rule too, their subclasses that lack it
 
     @property
     def description(self) -> str:
@@ -269,6 +293,13 @@ _SWARMKIT_RULES: dict[str, Rule] = {
         "a manager that loses leadership must stop its leader-only components, or their work is done twice",
         CONVERGENCE,
     ),
+    "resync": Rule(
+        EdgeTriggered,
+        "orchestrator/replicated/replicated.go Run, orchestrator/taskinit/init.go CheckTasks",
+        "a new leader must reread the store, or the updates and restarts that the old leader began never finish",
+        CONVERGENCE,
+        other_overrides=(EdgeTriggeredGlobal,),
+    ),
     "jobs-outlive-leadership": Rule(
         StopsJobs,
         "manager/manager.go becomeFollower; github:moby/moby#53632",
@@ -313,8 +344,7 @@ def without[T](kind: T, differences: Iterable[Difference]) -> T:
 
 @cache
 def _without(kind: type, differences: tuple[Difference, ...]) -> type:
-    override_classes = [RULES[item].override if isinstance(item, str) else item for item in differences]
-    replacements = [(override, replaced_class(override)) for override in override_classes]
+    replacements = [(override, replaced_class(override)) for item in differences for override in _overrides(item)]
     bases = [override for override, replaced in replacements if replaced is not None and issubclass(kind, replaced)]
     parts: dict[str, Any] = {}
     for machine_class, attributes in PARTS.items():
@@ -331,6 +361,12 @@ def _without(kind: type, differences: tuple[Difference, ...]) -> type:
         # The Raft core's classes have slots, and an instance must not gain a `__dict__`.
         parts["__slots__"] = ()
     return type(f"{kind.__name__}Without", (*bases, kind), parts)
+
+
+def _overrides(difference: Difference) -> tuple[type, ...]:
+    if isinstance(difference, str):
+        return (RULES[difference].override, *RULES[difference].other_overrides)
+    return (difference,)
 
 
 def raft_differences(differences: Iterable[Difference]) -> tuple[RaftDifference, ...]:

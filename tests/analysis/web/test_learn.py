@@ -203,10 +203,19 @@ def read_the_past(s: Student, right: bool) -> None:
     s.choose("s3", "Read from it")
 
 
+def lose_a_replica(s: Student, right: bool) -> None:
+    if not right:
+        s.choose("m1", "Crash")
+    s.form("kill", "web.2")
+    if right:
+        s.choose("m1", "Crash")
+
+
 ATTEMPTS: list[Callable[[Student, bool], None]] = [
     *(elect, commit, lose_an_entry, break_raft, survive),
     *(rescue, rebalance, update, disagree, recover),
     *(save_an_entry, forget_the_log, force_a_snapshot, replace_a_server, read_the_past),
+    lose_a_replica,
 ]
 
 

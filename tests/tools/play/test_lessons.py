@@ -85,7 +85,7 @@ def in_challenge(file: str) -> Classroom:
 
 
 def test_lessons_keep_their_numbers() -> None:
-    assert [int(name[:2]) for name in FILES] == list(range(1, 16))
+    assert [int(name[:2]) for name in FILES] == list(range(1, 17))
     assert (list(FILES)[4], list(FILES)[9]) == ("05-forming-a-swarm", "10-lost-quorum")
 
 
@@ -318,7 +318,7 @@ def test_a_broken_lesson_is_reported_with_its_line(old: str, new: str, line: int
 
 
 def test_an_unknown_lesson_is_refused_with_the_names(capsys: pytest.CaptureFixture[str]) -> None:
-    assert app.main(["learn", "16"]) == 2
+    assert app.main(["learn", "99"]) == 2
     assert "01-elections, 02-log-replication" in capsys.readouterr().err
 
 

@@ -95,6 +95,7 @@ RULES = {
     "orphaning": "dispatcher/tasks-are-orphaned-after-a-day",
     "debounce": "scheduler/spread-evenly",
     "fault-penalty": "scheduler/failing-node-is-avoided",
+    "resync": "orchestrator/new-leader-resumes-restart-delay",
 }
 
 

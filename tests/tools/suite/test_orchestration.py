@@ -336,7 +336,7 @@ def broken_rules(command: Command, arguments: str) -> list[tuple[str, int]]:
 
 #: The part of each rule that can be disabled, apart from Raft's rules and the quirks.
 PART_OF_RULE = {
-    **dict.fromkeys(("restart-delay", "max-attempts", "one-task-per-slot"), "orchestrator"),
+    **dict.fromkeys(("restart-delay", "max-attempts", "one-task-per-slot", "resync"), "orchestrator"),
     **dict.fromkeys(("heartbeat-grace", "unknown-grace", "orphaning"), "dispatcher"),
     **dict.fromkeys(("debounce", "fault-penalty"), "scheduler"),
     "history-limit": "orchestrator",
