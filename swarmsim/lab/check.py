@@ -51,6 +51,7 @@ class StageJob(NamedTuple):
     watch: bool = False  # record the first run if all runs pass
     with_schedules: bool = False  # also play the directed cases that the seeds lack, which count only if they fail
     rule: str = ""  # the rule to explain if it is broken, instead of the most severe one
+    partial: str = ""  # see `StageResult`
 
 
 class BrokenRule(NamedTuple):
@@ -73,6 +74,8 @@ class StageResult(RunRecord):
     stage: str
     runs: int
     passed: int = 0
+    #: Set if a student's check leaves out some of the stage's seeds: all that a PASS means, such as "seed 3 passes".
+    partial: str = ""
     broken: list[BrokenRule] = field(default_factory=list)  # with the warnings
     obstacle: str = ""  # if no run has reached its end, the rule that ended the most runs
     rule: str = ""  # the one that `reasons` describes
@@ -94,7 +97,7 @@ class StageResult(RunRecord):
 
     @property
     def name(self) -> str:
-        return self.stage
+        return f"{self.stage} (some seeds)" if self.partial else self.stage
 
     @property
     def command(self) -> str:
@@ -114,8 +117,12 @@ class StageProgress(NamedTuple):
 
 def student_job(lab: str, file: str, stage: str, seeds: Sequence[int] | None, watch: bool = True) -> StageJob:
     """Return the job of a student's check, in the terminal and on the page. A single seed repeats only that run."""
-    seeds = seeds or lab_named(lab).default_seeds(stage)
-    return StageJob(lab, file, stage, seeds, explain=True, watch=watch, with_schedules=len(seeds) > 1)
+    all_seeds = lab_named(lab).default_seeds(stage)
+    seeds = seeds or all_seeds
+    job = StageJob(lab, file, stage, seeds, explain=True, watch=watch, with_schedules=len(seeds) > 1)
+    if all(seed in seeds for seed in all_seeds):
+        return job
+    return job._replace(partial=f"{len(seeds)} seeds pass" if len(seeds) > 1 else f"seed {seeds[0]} passes")
 
 
 def check(
@@ -139,13 +146,14 @@ def explain_costliest(lab: str, result: StageResult) -> StageResult:
     (other,) = ParallelMap(check_stage, [job], _worker_died, 1)
     if other.rule != job.rule:  # her code does not behave the same way twice
         return result
-    tally = {name: getattr(result, name) for name in ("runs", "passed", "broken", "obstacle", "seconds")}
+    tally = {name: getattr(result, name) for name in ("runs", "passed", "partial", "broken", "obstacle", "seconds")}
     return replace(other, **tally)
 
 
 def _result(job: StageJob, state: str, lines: list[str], seed: int | None = None, passed: int = 0) -> StageResult:
     seed = job.seeds[0] if seed is None else seed
-    return StageResult(RunSpec(job.file), seed, state, lines, stage=job.stage, runs=len(job.seeds), passed=passed)
+    result = StageResult(RunSpec(job.file), seed, state, lines, stage=job.stage, runs=len(job.seeds), passed=passed)
+    return replace(result, partial=job.partial)
 
 
 def _worker_died(job: StageJob) -> StageResult:

@@ -2,7 +2,8 @@
 
 - `lab`: `raft` or `reconciler`.
 - `submissions`: for each one, its `name`, its `score` (the number of stages that pass), its `points`, its `stages`,
-  and `notes` (which of several files `grade` chose, and what looks like a cheat).
+  and `notes` (which of several files `grade` chose, and what looks like a cheat). The score and all `points`
+  are null if `check` leaves out seeds.
 - A stage has `stage`, `state`, `passed` and `runs` (numbers of runs), `points` and `max_points`, `deductions` (lines
   that explain the points), `lines` (the explanation of a failure) and `again` (the command that repeats the failure, or
   null). `broken` has each broken `rule` with its `group`, which is a row of the rubric or `warnings`, and a `seed`
@@ -22,8 +23,8 @@ def as_json(lab: str, grades: Mapping[str, Sequence[StageResult]], notes: Mappin
     submissions = [
         {
             "name": name,
-            "score": score(results),
-            "points": total_points(results),
+            "score": None if any(result.partial for result in results) else score(results),
+            "points": None if any(result.partial for result in results) else total_points(results),
             "stages": list(map(_stage, results)),
             "notes": notes.get(name, []),
         }
@@ -38,7 +39,7 @@ def _stage(result: StageResult) -> dict[str, Any]:
         "state": result.state,
         "passed": result.passed,
         "runs": result.runs,
-        "points": result.points,
+        "points": None if result.partial else result.points,
         "max_points": result.max_points,
         "deductions": result.deductions,
         "broken": [{"rule": rule, "group": group.name, "seed": seed} for rule, group, seed, _ in result.broken],

@@ -38,9 +38,10 @@ def check_like_the_command_line(page: Page, lab: str, code: str, stage: str, run
     result = check_stage(student_job(lab, f"{lab}.py", stage, range(1, runs + 1)))
 
     expect(page.locator("#status")).to_contain_text(stage)
-    assert page.inner_text("#status") == f"{result.state} {stage}"
+    partial_pass = result.partial.capitalize() if result.state == "PASS" else ""
+    assert page.inner_text("#status") == (f"{partial_pass} in {stage}" if partial_pass else f"{result.state} {stage}")
     assert page.inner_text("#stages [aria-pressed=true] small").startswith(
-        f"{result.passed} of {result.runs} runs pass"
+        partial_pass or f"{result.passed} of {result.runs} runs pass"
     )
     report = page.locator("#report :is(.bad, pre:not(.warnings))").all_text_contents()
     assert "\n".join(report) == "\n".join(result.reasons)
@@ -90,4 +91,4 @@ def stop_endless_loops(page: Page) -> None:
     expect(page.locator("#status")).to_have_text("Stopped")
     upload(page, bugs.source("raft"))
     press(page, "Check")
-    expect(page.locator("#status")).to_have_text("PASS elections")
+    expect(page.locator("#status")).to_have_text("Seed 1 passes in elections")

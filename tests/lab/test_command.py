@@ -1,5 +1,6 @@
 """`swarmsim lab start` and `check`."""
 
+import json
 import subprocess
 import sys
 from pathlib import Path
@@ -46,6 +47,17 @@ def test_a_mistake_in_the_command_names_its_cause(arguments, error, capsys):
 
     assert main(["lab", *arguments]) == 2
     assert error in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(("seeds", "score"), [("3", None), ("2..51", None), ("1..51", 1)])
+def test_only_the_whole_check_gives_a_score(seeds, score, capsys):
+    Path("reconciler.py").write_text(bugs.source("reconciler"))
+
+    assert main(["lab", "check", "--stage", "1", "--seeds", seeds, "-j", "1", "--json", "report.json"]) == 0
+
+    assert ("score: 1 of 1 stages" in capsys.readouterr().out) is bool(score)
+    [report] = json.loads(Path("report.json").read_text())["submissions"]
+    assert (report["score"], report["points"]) == (score, score and 25)
 
 
 def test_an_exception_is_reported_with_its_line():

@@ -193,7 +193,8 @@ def checked(page, code, stage, seeds, state):
     """Check the code, and return the frame of its animation."""
     upload(page, code)
     start_check(page, stage, seeds)
-    expect(page.locator("#status")).to_have_text(f"{state} {stage}")
+    expect(page.locator("#status")).to_have_text(re.compile(rf"{state} {stage}|pass(es)? in {stage}"))
+    expect(page.locator("#report h2.bad")).to_have_count(int(state != "PASS"))
     return page.frame_locator("#animation iframe")
 
 
@@ -281,13 +282,14 @@ def test_verdicts_make_way_for_code_in_a_full_storage(address, started):
     }"""
     with tab(started, f"{address}lab.html") as page:
         code = bugs.source("raft") + "# in a full storage"
-        checked(page, code, "elections", "1", "PASS")
+        checked(page, bugs.source("raft", NEW_TERM, "self.log[0]"), "elections", "1", "FAIL")
+        upload(page, code)
         page.evaluate(fill)
         page.fill("textarea", code + "!" * 100)
 
         assert page.evaluate("Object.values(localStorage).some((value) => value.includes('!'.repeat(100)))")
         start_check(page, "replication", "1")
-        expect(page.locator("#status")).to_have_text("PASS replication")
+        expect(page.locator("#status")).to_have_text("Seed 1 passes in replication")
 
 
 @pytest.mark.slow
@@ -295,11 +297,11 @@ def test_the_optional_stage_is_checked_only_if_it_is_chosen(address, started):
     with tab(started, f"{address}lab.html") as page:
         upload(page, bugs.source("raft_snapshot"))
         start_check(page, "", "1")
-        expect(page.locator("#status")).to_have_text("4 of 4 stages pass")
+        expect(page.locator("#status")).to_have_text("Seed 1 passes in 4 of 4 stages")
         expect(page.locator("#stages button", has_text="snapshots (optional)")).to_contain_text("not checked")
 
         start_check(page, "snapshots", "1")
-        expect(page.locator("#status")).to_have_text("PASS snapshots")
+        expect(page.locator("#status")).to_have_text("Seed 1 passes in snapshots")
         frame = page.frame_locator("#animation iframe")
         frame.locator("#time").press("End")
         expect(frame.locator(".entry.snapshot").first).to_contain_text("to index")
@@ -330,3 +332,23 @@ def test_a_short_range_of_seeds_has_the_directed_cases_of_the_command(address, s
         assert frame.locator("#why").evaluate("list => list.scrollWidth <= list.clientWidth")
 
         checked(page, code, "replicas", "2", "PASS")  # a single seed repeats one run
+
+
+@pytest.mark.slow
+def test_only_the_whole_check_passes_a_stage(address, started):
+    with tab(started, f"{address}lab.html#lab=reconciler") as page:
+        stage = page.locator("#stages button").first
+        checked(page, bugs.source("reconciler"), "replicas", "3", "PASS")
+        expect(page.locator("#report h2")).to_have_text("Seed 3 passes")
+        expect(stage).to_have_text("1 replicasSeed 3 passes")
+        expect(page.locator("#stages .good, #report .good")).to_have_count(0)
+        page.reload()
+        expect(stage).to_contain_text("not checked")
+
+        start_check(page, "replicas", "")
+        expect(page.locator("#report h2")).to_have_text("This stage passes")
+        start_check(page, "replicas", "3")
+        expect(page.locator("#report h2")).to_have_text("Seed 3 passes")
+        expect(stage).to_contain_text("PASS50 of 50")
+        page.reload()
+        expect(page.locator("#status")).to_have_text("PASS replicas")

@@ -152,7 +152,7 @@ def test_a_mistake_in_a_rubric_is_named_with_its_line(tmp_path, monkeypatch, cap
 @pytest.mark.parametrize(("options", "count"), [([], 4), (["--stage", "all"], 5), (["--stage", "5"], 1)])
 def test_the_optional_stage_is_checked_only_on_request(capsys, options, count):
     assert main(["lab", "check", str(bugs.solution("raft_snapshot")), "--seeds", "1", "-j", "1", *options]) == 0
-    assert f"score: {count} of {count} stages" in capsys.readouterr().out
+    assert f"seed 1 passes in {count} of {count} stages" in capsys.readouterr().out
 
 
 def test_the_report_explains_the_rule_that_a_teacher_has_made_the_most_expensive(tmp_path, monkeypatch, capsys):
@@ -160,7 +160,7 @@ def test_the_report_explains_the_rule_that_a_teacher_has_made_the_most_expensive
     Path("mine.py").write_text(bugs.source("reconciler", *bugs.RECONCILER["dead node ignored"][1:]))
     Path("rubric.yaml").write_text("stop-safety: 1\navailability-safety: 1\n")
 
-    main(["lab", "check", "mine.py", "--stage", "2", "--seeds", "1,2", "--rubric", "rubric.yaml", "-j", "1"])
+    main(["lab", "check", "mine.py", "--stage", "2", "--rubric", "rubric.yaml", "-j", "1"])
 
     report, _, deductions = capsys.readouterr().out.partition("with partial credit")
     assert "stop-safety costs nothing more" in deductions

@@ -41,7 +41,7 @@ MAIN_PATHS = {
     "experiment": ("V2 --runs 5 -j1", 1, "Elections over a WAN"),  # so few runs cannot reproduce it
     "explore": ("--seed 1 -j1", 0, "PASS"),
     "shrink": ("late.yaml", 0, "late.small.yaml"),
-    "lab check": (LINES["lab check"][0], 1, "score: 0 of 1 stages"),
+    "lab check": (LINES["lab check"][0], 1, "seed 1 passes in 0 of 1 stages"),
     "lab grade": (LINES["lab grade"][0], 1, "0 of 25 points"),
     "new": ("mine.yaml", 0, "mine.yaml"),
     "docs": ("why", 0, "# Find out why"),

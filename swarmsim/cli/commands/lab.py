@@ -93,11 +93,14 @@ def check(
         echo("Your breakpoints were skipped. Add --debug to stop at them.")
     elif not quiet and any(result.state == "FAIL" for result in results):
         echo("To step through a mistake in a debugger, add --debug to its command.")
+    write_reports(outputs, name, {file: results})
+    if partial := next((result.partial for result in results if result.partial), ""):
+        echo("Only the whole check passes a stage or gives a score. To run it, leave out --seeds.")
+        return finish(f"{partial} in {score(results)} of {len(stages)} stages", score(results) == len(stages))
     if score(results) < len(stages):
         echo(f"with partial credit: {format_points(results)}")
         for line in format_deductions(results):
             echo(f"      {line}")
-    write_reports(outputs, name, {file: results})
     echo(f"score: {score(results)} of {len(stages)} stages")  # graders' scripts look for this line
     return finish(f"{score(results)} of {len(stages)} stages passed", score(results) == len(stages))
 
@@ -178,7 +181,8 @@ def _debug(name: str, file: str, stages: list[str], seeds: Sequence[int] | None)
 
 
 def _headline(result: StageResult) -> str:
-    return f"{result.state:<5} {result.stage:<14} {result.passed} of {result.runs} runs pass"
+    tally = (result.state == "PASS" and result.partial) or f"{result.passed} of {result.runs} runs pass"
+    return f"{result.state:<5} {result.stage:<14} {tally}"
 
 
 lab.command(cls=CliCommand)(play)

@@ -49,6 +49,7 @@ def continue_check(stage: str, runs: int) -> str:
 
 def _report(result: StageResult) -> dict[str, Any]:
     fields = {name: getattr(result, name) for name in ("stage", "state", "reasons", "warnings", "line", "page", "log")}
+    fields["partialPass"] = result.partial.capitalize() if result.state == "PASS" else ""
     return fields | {"seed": str(result.seed), "skippedBreakpoint": result.skipped_breakpoint}
 
 

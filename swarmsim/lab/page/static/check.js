@@ -59,8 +59,15 @@ export class Checker {
     const stage = this.stages[name];
     Object.assign(stage, await this.runner.call("continue_check", name, stage.runs));
     if (stage.report) stage.report.code = stage.code;
-    if (stage.state) saveVerdict(this.store, this.lab, name, stage);
+    if (stage.state && !stage.report.partialPass) saveVerdict(this.store, this.lab, name, stage);
     this.onProgress();
+  }
+
+  /** Return the check that a stage's button shows. A few seeds that pass do not replace a verdict on the same code. */
+  verdictOf(name) {
+    const stage = this.stages[name];
+    const saved = stage?.report?.partialPass && loadVerdict(this.store, this.lab, name);
+    return saved && saved.code === stage.code ? saved : stage;
   }
 
   stop() {
@@ -78,7 +85,10 @@ export class Checker {
     const states = this.names.map((name) => this.stages[name].state);
     if (this.isRunning) return "Checking…";
     if (states.includes("")) return "Stopped";
+    const partialPass = this.names.map((name) => this.stages[name].report.partialPass).find(Boolean);
+    const count = `${states.filter((state) => state === "PASS").length} of ${states.length} stages`;
+    if (partialPass) return `${partialPass} in ${states.length === 1 ? this.names[0] : count}`;
     if (states.length === 1) return `${states[0]} ${this.names[0]}`;
-    return states.length ? `${states.filter((state) => state === "PASS").length} of ${states.length} stages pass` : "";
+    return states.length ? `${count} pass` : "";
   }
 }

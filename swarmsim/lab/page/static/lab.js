@@ -261,7 +261,7 @@ class LabPage {
     patch(find("status"), this.isStarting ? "Starting Python…" : [checker.summary, isOutdated && " (older code)"]);
     find("stop").disabled = !checker.isRunning && !this.playground;
     const stages = this.stageNames.map((name) =>
-      stageButton(this.stageTitle(name), checker.stages[name], {
+      stageButton(this.stageTitle(name), checker.verdictOf(name), {
         isRunning: checker.isRunning && checker.names.includes(name),
         isShown: report?.stage === name,
         code: this.code.text,

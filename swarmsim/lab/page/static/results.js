@@ -12,9 +12,9 @@ function describeProgress({ state, passed, done, runs: planned }, isRunning) {
 
 export function stageButton(title, stage, { isRunning, isShown, code, onclick }) {
   const isOutdated = stage && stage.code !== code;
-  const state = stage?.report?.state;
+  const state = stage?.report?.partialPass ? "" : stage?.report?.state;
   const color = state && (state === "PASS" ? "good" : "bad");
-  const text = stage ? describeProgress(stage, isRunning) : "not checked";
+  const text = stage ? stage.report?.partialPass || describeProgress(stage, isRunning) : "not checked";
   return h(
     "button",
     {
@@ -33,7 +33,9 @@ export function stageButton(title, stage, { isRunning, isShown, code, onclick })
 export function reportBody(report, isOutdated, buttons) {
   const [rule, ...details] = report.reasons;
   const hasPassed = report.state === "PASS";
+  const passed = report.partialPass ? h("h2", null, report.partialPass) : h("h2.good", null, "This stage passes");
   const notes = [
+    report.partialPass && "Only the whole check passes a stage. To run it, empty the field for seeds.",
     report.state !== "ERROR" && `Stage ${report.stage}, seed ${report.seed}.`,
     hasPassed && report.page && "Press Play to watch this run, or check another seed to watch that one.",
     report.isPreview && "This is the first run that failed, with all its faults.",
@@ -42,7 +44,7 @@ export function reportBody(report, isOutdated, buttons) {
     isOutdated && "You have changed your code since this check.",
   ];
   return [
-    h("header", null, hasPassed ? h("h2.good", null, "This stage passes") : h("h2.bad", null, rule), buttons),
+    h("header", null, hasPassed ? passed : h("h2.bad", null, rule), buttons),
     details.length > 0 && h("pre", { tabindex: 0 }, details.join("\n")),
     report.warnings.length > 0 && h("pre.warnings", null, report.warnings.join("\n")),
     h("p.hint", null, notes.filter(Boolean).join(" ")),
