@@ -3,10 +3,10 @@ cluster: {managers: [m1], workers: [w1, w2, w3], swarm: none, probes: exact}
 duration: 70s
 timeline:
   - {at: 1s, init_swarm: m1}
-  - {at: 5s, join_token: worker, name: step-2}
+  - {at: 5s, join_token: worker, name: w1}
   - {at: 6s, join: w1, name: first-join}
   - {at: 10s, join_token: worker, rotate: true, name: new-token}
-  - {at: 11s, join: w2, token: step-2, refused: A valid join token is necessary, name: refused-join}
+  - {at: 11s, join: w2, token: w1, refused: A valid join token is necessary, name: refused-join}
   - {at: 25s, join: [w2, w3], name: second-join}
   - {at: 30s, promote: w1}
   - {at: 40s, crash: w1}
@@ -78,7 +78,7 @@ x-lesson:
 
         We run `docker swarm join` on w1 with the worker token.
       commands:
-        - {node: m1, run: docker swarm join-token -q worker, entry: step-2}
+        - {node: m1, run: docker swarm join-token -q worker, entry: w1}
         - {node: w1, run: docker swarm join --token TOKEN m1, entry: first-join}
         - {node: m1, run: docker node ls}
       until: 9s

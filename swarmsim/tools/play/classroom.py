@@ -2,14 +2,16 @@
 
     lesson      name, step    open a step; the number after the last step opens the challenge
     check                     advance by the challenge's `wait`; returns `goals` (a boolean for each), `passed`,
-                              `seen` (why each goal is not met) and the SwarmKit `limitations` that the run ended in
-    solve                     restart the challenge and play its solution
+                              `seen` (why each goal is not met), `is_lost` (a goal can no longer be met) and the
+                              SwarmKit `limitations` that the run ended in
+    solve                     restart the challenge and play its solution; the student's run becomes a branch
     playground                also leaves the lessons
 
 A lesson can use several scenarios, called *scenes*. They are numbered from 0, and the challenge is scene -1. The
 settings that are sent to the page (`Viewer.setup`) have the current lesson and scene under the key `place`.
 """
 
+import re
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
@@ -18,11 +20,12 @@ from swarmsim.analysis.checks.outcome import Outcome
 from swarmsim.analysis.web.html import Extension, embed_json
 from swarmsim.api.values import Micros, format_duration
 from swarmsim.errors import Problem, SwarmsimError
+from swarmsim.scenario.files.writer import as_flow
 from swarmsim.scenario.language.vocabulary import VERBS
 from swarmsim.scenario.loader import Scenario
 from swarmsim.text import describe_value, format_names
 from . import playground, terminal
-from .conditions import Evidence
+from .conditions import Evidence, Lost
 from .lessons import Attempt, Challenge, Lesson, load_lesson
 from .playground import Playground, static
 from .session import SessionBranch
@@ -78,7 +81,12 @@ class Classroom(Playground):
         if self.lesson is None:
             return super().setup() | {"place": None, "title": self.scenario.stack.name or "Playground"}
         position = {"lesson": self.lesson.name, "scene": self.scene}
-        return super().setup() | {"place": position, "title": self.lesson.keys.title, "rules": []}
+        setup = super().setup()
+        if self.scene == CHALLENGE:  # no setting that the solution needs is folded away
+            needed = re.findall(r"(\w+):", " ".join(as_flow(action) for _, action in self.challenge.solution))
+            for field in (field for form in setup["verbs"] for field in form["fields"]):
+                field["rare"] &= field["name"] not in needed
+        return setup | {"place": position, "title": self.lesson.keys.title, "rules": []}
 
     # -- what a lesson permits --
     @property
@@ -138,13 +146,17 @@ class Classroom(Playground):
                 self.act(self.simulation.now, action)
 
     def check_goals(self) -> list[str]:
-        """Advance to `wait` after the last action, then return the first unmet condition of each goal, or ""."""
+        """Advance to `wait` after the last action, then describe an unmet condition of each goal, or return ""."""
         challenge = self.challenge
         times = [*(taken.ended or taken.at for taken in self.user_actions), *(at for at, _ in self._ended_faults)]
         until = max(times, default=challenge.keys.start) + challenge.keys.wait
         self.simulation.advance_to(max(until, self.simulation.now))
         evidence = self.evidence(challenge.keys.start)
-        return [next(filter(None, (condition(evidence) for condition in goal)), "") for goal in challenge.goals]
+        if "propose" in challenge.keys.allow:
+            proposals = (taken.data for taken in self.user_actions if "propose" in taken.data)
+            evidence.proposed = [str(data.get("value", "other values")) for data in proposals]
+        unmet = (filter(None, (condition(evidence) for condition in goal)) for goal in challenge.goals)
+        return [max(texts, key=lambda text: isinstance(text, Lost), default="") for texts in unmet]
 
     def evidence(self, since: Micros) -> Evidence:
         result = self.simulation.result()
@@ -187,10 +199,13 @@ class Classroom(Playground):
         )
         limitations = {finding.name: finding.reason for finding in findings if finding.outcome is Outcome.LIMITATION}
         goals = [not text for text in failures]
-        return {"goals": goals, "passed": all(goals), "seen": failures, "limitations": list(limitations.items())}
+        answer = {"goals": goals, "passed": all(goals), "seen": failures, "limitations": list(limitations.items())}
+        return answer | {"is_lost": any(isinstance(text, Lost) for text in failures)}
 
     def op_solve(self, request: Request) -> None:
+        earlier = [branch for branch in (*self.branches, self._branch) if branch.listed and not branch.solution]
         self.attempt(self.challenge.solution)
+        self.branches, self._solution = earlier, self._branch.changes
 
     def op_playground(self, request: Request) -> Answer:
         answer = super().op_playground(request)

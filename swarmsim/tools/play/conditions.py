@@ -20,7 +20,7 @@ from swarmsim.scenario.language.resolved import EventCondition, Expectation
 from swarmsim.scenario.language.schema import parse_counts
 from swarmsim.scenario.loader import Scenario
 from swarmsim.scenario.sections import expectations
-from swarmsim.text import count_of, describe_value, format_names, join_and
+from swarmsim.text import count_of, describe_value, format_names, format_timestamp, join_and
 
 #: The keys of an `entry` condition, and their wording in a failure message.
 ENTRY_COUNTS = {"stored": "is stored on", "committed": "is committed on", "ever_stored": "has been stored on"}
@@ -73,6 +73,7 @@ class Evidence:
 
     def __init__(self, result: Result, recording: Recording, since: Micros) -> None:
         self.result, self.since = result, since
+        self.proposed: list[str] | None = None  # the values that the student has proposed, if she may propose any
         self.logs: dict[str, dict[int, str]] = {}  # a server that is off keeps its last log and commit index
         self.ever_stored: dict[str, set[str]] = {}  # all values that each server has ever stored
         self.commits: dict[str, int] = {}
@@ -94,6 +95,14 @@ class Evidence:
                 server = self.running[node] = RecordedServer(*values[0])
                 self.commits[node] = server.commit
                 self.logs[node] = {i: text for i, text in self.logs.get(node, {}).items() if i <= server.last}
+
+    def has_committed_other(self, value: str, index: int) -> bool:
+        logs = (self.logs[node] for node, commit in self.commits.items() if index <= commit)
+        return any(_normalize(log.get(index, value)) != value for log in logs)
+
+
+class Lost(str):
+    """The description of a condition that no later action can make true."""
 
 
 #: Returns "" if the condition holds, and otherwise a description of the actual state.
@@ -123,10 +132,30 @@ def _check_entry(text: str, expected: Mapping[str, Counts], evidence: Evidence) 
         "committed": sum(index <= evidence.commits.get(node, 0) for node, index in first_indexes.items()),
         "ever_stored": sum(value in values for values in evidence.ever_stored.values()),
     }
-    for key, counts in expected.items():
-        if not in_counts(actual[key], counts):
-            return f"{text} {ENTRY_COUNTS[key]} {actual[key]} of the servers, instead of {format_counts(counts)}"
-    return ""
+    key = next((key for key, counts in expected.items() if not in_counts(actual[key], counts)), None)
+    if key is None:
+        return ""
+    (low, high), stored = expected[key], actual["stored"]
+    total = max((len(server.voters) for server in evidence.running.values()), default=0) or len(evidence.logs)
+    subject = f"at {format_timestamp(evidence.result.history.end, ' s')}, {text}"
+    seen = f"{subject} {ENTRY_COUNTS[key]} {actual[key]} of {total} servers, instead of {format_counts((low, high))}"
+    keeps_commits = not evidence.result.scenario.without
+    if actual[key] > low:  # too many
+        return Lost(seen) if key == "ever_stored" or (high == 0 and actual["committed"] and keeps_commits) else seen
+    if not actual["ever_stored"]:
+        return seen if evidence.proposed is None else _why_never_stored(text, evidence.proposed)
+    if keeps_commits and all(evidence.has_committed_other(value, index) for index in first_indexes.values()):
+        seen = f"{subject} is lost, because another entry has taken its place in the log"
+        return Lost(seen) if evidence.proposed is None else f"{seen}; propose it again"
+    if key == "committed" and 2 * stored <= total:
+        return f"{subject} is stored on {stored} of {total} servers, and needs {total // 2 + 1} to be committed"
+    return seen
+
+
+def _why_never_stored(text: str, proposed: list[str]) -> str:
+    if _normalize(text) in map(_normalize, proposed):
+        return f"{text} was proposed, but no leader accepted it"
+    return f"{text} was not proposed, only {join_and(proposed, 3)}" if proposed else "no value was proposed"
 
 
 def _check_members(counts: Counts, total: Counts, evidence: Evidence) -> str:
@@ -142,11 +171,14 @@ def _check_image(image: str, counts: Counts, evidence: Evidence) -> str:
     history = evidence.result.history
     running = [task.last.image for task in history.tasks.by_id.values() if task.container.at(history.end)]
     actual = sum(image in (reference, reference.partition("@")[0]) for reference in running)
-    return _check_count(actual, counts, "running container", f" of {image}")
+    text = _check_count(actual, counts, "running container", f" of {image}")
+    others = sorted({reference.partition("@")[0] for reference in running})
+    return f"{text}; the containers run {join_and(others, 3)}" if text and others and not actual else text
 
 
 def _check_message_count(kind: str, counts: Counts, evidence: Evidence) -> str:
-    return _check_count(evidence.messages[kind], counts, f"{kind} message")
+    text = _check_count(evidence.messages[kind], counts, f"{kind} message")
+    return Lost(text) if text and evidence.messages[kind] > counts[0] else text
 
 
 def _check_event_count(expected: EventCondition, counts: Counts, evidence: Evidence) -> str:
@@ -159,12 +191,11 @@ def _check_event_count(expected: EventCondition, counts: Counts, evidence: Evide
         return ""
     if not counted:
         return f"“{describe_kind(events.kind, dict(expected.fields))}” has not happened"
-    seen = join_and([describe(each.event, result.history.actions.get(each.seq)) for each in counted], 3)
-    return (
-        seen
-        if counts[1] == 0
-        else f"{seen}, which is {count_of(len(counted), 'time')} instead of {format_counts(counts)}"
-    )
+    actions = result.history.actions
+    seen = join_and([f"{describe(e.event, actions.get(e.seq))} at {format_timestamp(e.at, ' s')}" for e in counted], 3)
+    if counts[1] != 0:
+        seen += f", which is {count_of(len(counted), 'time')} instead of {format_counts(counts)}"
+    return Lost(seen) if len(counted) > counts[0] else seen
 
 
 def _check_expectation(expectation: Expectation, evidence: Evidence) -> str:
@@ -172,7 +203,12 @@ def _check_expectation(expectation: Expectation, evidence: Evidence) -> str:
     verdict = judge(scenario, evidence.result.trace, evidence.result.history)[0]
     if verdict.passed:
         return ""
-    return f"{verdict.name}: {verdict.seen}" if verdict.explanation is None else verdict.explanation.headline
+    explanation = verdict.explanation
+    if explanation is None:
+        return f"{verdict.name}: {verdict.seen}"
+    if verdict.certain_at is None or verdict.certain_at >= evidence.result.history.end:
+        return explanation.headline
+    return Lost(" ".join([f"{explanation.headline}.", *explanation.sentences[:2]]).removesuffix("."))
 
 
 def validate_message_type(kind: Any, path: Path, problems: ProblemCollector) -> None:

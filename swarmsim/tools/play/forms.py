@@ -13,6 +13,7 @@ from swarmsim.runner.live import Simulation
 from swarmsim.scenario.action import Topic
 from swarmsim.scenario.faults import FAULTS, Fault
 from swarmsim.scenario.files.writer import as_flow
+from swarmsim.scenario.language.schema import as_list
 from swarmsim.scenario.steps import STEPS, RaftStep, Step
 from swarmsim.text import describe_value
 
@@ -148,6 +149,8 @@ def read_form(verb: str, texts: Mapping[str, str]) -> dict[str, Any]:
         if not text:
             continue
         value: Any = text if name in _STRING_FIELDS else read_value(name, text)
+        if name == "labels" and any(not isinstance(part, dict) and "=" not in str(part) for part in as_list(value)):
+            raise SwarmsimError(f"A label needs a name and a value, such as {_EXAMPLES[name]}.")
         if verb not in ("create", "update") or name not in _COMPOSE_FIELDS:
             action[name] = value
             continue

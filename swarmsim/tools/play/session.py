@@ -111,13 +111,19 @@ class SessionBranch(NamedTuple):
     #: The time and label of each of the scenario's own faults that the user ended.
     ended_faults: tuple[tuple[Micros, str], ...] = ()
     now: Micros = 0
+    #: Those of its `changes` that a lesson's solution made. The user may make equal ones, so they must be remembered.
+    solution: tuple[tuple[Micros, Any], ...] = ()
+
+    @property
+    def changes(self) -> tuple[tuple[Micros, Any], ...]:
+        return (*((taken.at, taken.data) for taken in self.user_actions), *self.ended_faults)
 
     def until(self, at: Micros) -> SessionBranch:
         """Return this branch without the actions after `at`."""
         earlier = [taken for taken in self.user_actions if taken.at <= at]
         actions = tuple(taken._replace(ended=None) if (taken.ended or 0) > at else taken for taken in earlier)
         ended_faults = tuple((time, label) for time, label in self.ended_faults if time <= at)
-        return SessionBranch(self.scenario, actions, ended_faults, at)
+        return self._replace(user_actions=actions, ended_faults=ended_faults, now=at)
 
     @property
     def listed(self) -> list[Answer]:
@@ -180,7 +186,8 @@ class Session(Viewer):
     # -- branches --
     @property
     def _branch(self) -> SessionBranch:
-        return SessionBranch(self.scenario, tuple(self.user_actions), self._ended_faults, self.simulation.now)
+        actions = tuple(self.user_actions)
+        return SessionBranch(self.scenario, actions, self._ended_faults, self.simulation.now, self._solution)
 
     def _simulate(self, branch: SessionBranch) -> None:
         """Make `branch` the current run. If one of its actions is impossible, raise and change nothing."""
@@ -190,6 +197,7 @@ class Session(Viewer):
         simulation, recording = self._create_simulation(scenario)
         replayed = self._replay(simulation, branch)
         self.scenario, self.user_actions, self._ended_faults = scenario, replayed, branch.ended_faults
+        self._solution = tuple(change for change in branch.solution if change in branch.changes)
         self._show(simulation, recording)
 
     def _create_simulation(self, scenario: Scenario) -> tuple[Simulation, Recording]:
@@ -298,8 +306,11 @@ class Session(Viewer):
         def done(branch: SessionBranch) -> list[Any]:
             return [[taken.at, taken.data, taken.ended] for taken in branch.user_actions]
 
-        branches = [[done(branch), branch.ended_faults, branch.now] for branch in self.branches]
-        journal = {"done": done(self._branch), "lifted": self._ended_faults, "branches": branches}
+        # A solution is not saved, because `resume` would make it the user's own.
+        branches = [[done(branch), branch.ended_faults, branch.now] for branch in self.branches if not branch.solution]
+        journal: Answer = {"done": done(self._branch), "lifted": self._ended_faults, "branches": branches}
+        if self._solution:
+            journal["has_solution"] = True
         return {"actions": self._branch.listed, "branches": list(map(describe, self.branches)), "journal": journal}
 
     def _output_size(self) -> int:

@@ -3,7 +3,7 @@
 import base64
 import re
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -469,7 +469,10 @@ def test_answers_and_actions_survive_a_reload_and_back_returns_to_the_previous_s
         expect(s.page.locator(".lesson h2")).to_have_text("The leader crashes")
         expect(s.page.locator(".question")).to_contain_text("✓ Right")
         s.press("Lessons")
-        s.press("Forget my predictions")
+        s.press("Start afresh…")
+        s.press("Erase my progress")
+        expect(s.page.locator(".steps .done")).to_have_count(0)
+        s.press("Step 2: The leader crashes")
         expect(s.page.locator(".choice")).to_have_count(3)
 
 
@@ -632,7 +635,7 @@ def test_a_lesson_is_passed_once_the_actions_of_the_solution_are_undone(started:
 @pytest.mark.parametrize(
     ("name", "attempt", "seen"),
     [
-        ("01-elections", elect, "m1 votes for m3 in term 2."),
+        ("01-elections", elect, "m1 votes for m3 in term 2 at 0."),
         ("04-raft-rules", None, "the check raft safety"),
         ("05-forming-a-swarm", None, "“m1 goes down” has not happened."),
         ("10-lost-quorum", None, "As in a real swarm, managers that are gone"),
@@ -647,3 +650,140 @@ def test_a_wrong_attempt_is_described_in_the_words_of_the_timeline(
         assert not s.passes()
         expect(s.page.locator("#panel")).to_contain_text(seen)
         assert not re.search("[`×]|no-quorum", s.page.inner_text("#panel"))
+
+
+def in_challenge(started: Browser, name: str, **settings: Any) -> AbstractContextManager[Student]:
+    return student(started, name, f"#lesson={name}&step=challenge", **settings)
+
+
+def test_a_shown_solution_never_counts_as_the_students_own(started: Browser) -> None:
+    with in_challenge(started, "02-log-replication") as s:
+        restore = s.page.get_by_role("button", name="Restore")
+        s.propose("x=5")  # exactly as in the solution
+        assert not s.passes()
+        s.press("Show a solution")
+        expect(s.page.locator(".goals .good")).to_have_count(2)
+        s.press("Start over")
+
+        restore.first.click()
+        s.press("Check")
+
+        expect(s.page.locator(".goals .good")).to_have_count(2)
+        expect(s.page.locator(".result-text")).to_contain_text("One solution")
+        expect(s.page.locator(".steps .done")).to_have_count(0)
+
+        s.press("Start over")
+        s.reload()
+        expect(restore).to_have_count(1)  # her own attempt
+        s.press("Restore")
+        s.choose("m4", "Restart")
+        assert s.passes()
+
+
+def test_a_passed_challenge_looks_passed_unless_it_has_other_actions(started: Browser) -> None:
+    with in_challenge(started, "02-log-replication") as s:
+        s.propose("x=6")
+        s.press("Start over")
+        commit(s, True)
+        assert s.passes()
+
+        s.reload()
+
+        expect(s.page.locator(".goals .good")).to_have_count(2)
+        expect(s.page.locator(".result-text")).to_contain_text("Challenge passed")
+        expect(s.page.locator("#notice")).to_be_empty()
+
+        s.press("Restore")
+        s.reload()
+        expect(s.page.locator(".goals .good")).to_have_count(0)
+        expect(s.page.locator(".steps .done")).to_have_text("★")
+
+
+def test_progress_is_erased_only_after_asking(started: Browser) -> None:
+    with in_challenge(started, "02-log-replication") as s:
+        commit(s, True)
+        assert s.passes()
+
+        for answer, ticks in (("Close", 1), ("Erase my progress", 0)):
+            for label in ("Lessons", "Start afresh…", answer):
+                s.press(label)
+            expect(s.page.locator(".steps .done")).to_have_count(ticks)
+
+        s.page.locator(".steps button", has_text="★").click()
+        s.idle()
+        expect(s.page.locator(".goals .good, #done button")).to_have_count(0)
+
+
+def propose(value: str) -> Callable[[Student, bool], None]:
+    return lambda s, _: s.propose(value)
+
+
+@pytest.mark.parametrize(
+    ("name", "attempt", "seen", "is_lost"),
+    [
+        ("02-log-replication", None, "no value was proposed", False),
+        ("02-log-replication", propose("x=6"), "x=5 was not proposed, only x=6", False),
+        ("02-log-replication", propose("x=5"), "at 0.500 s, x=5 is stored on 2 of 5 servers, and needs 3", False),
+        ("02-log-replication", commit, "m4 restarts at 0.1", True),
+        ("07-reconciliation", None, "expected w1 to have 2 running containers", False),
+        ("07-reconciliation", rebalance, "from 6.6 s to", True),
+        ("08-rolling-updates", update, "from 5.6 s to 7.2 s", True),
+        ("11-log-repair", None, "another entry has taken its place", True),
+    ],
+)
+def test_feedback_says_why_and_whether_only_starting_over_helps(
+    started: Browser, name: str, attempt: Callable[[Student, bool], None] | None, seen: str, is_lost: bool
+) -> None:
+    with in_challenge(started, name) as s:
+        if attempt:
+            attempt(s, False)
+
+        assert not s.passes()
+
+        expect(s.page.locator(".goals")).to_contain_text(seen)
+        expect(s.page.locator(".result-text")).to_contain_text("can no longer" if is_lost else "Go on")
+
+
+@pytest.mark.parametrize("step", [3, 7])
+def test_a_planned_refusal_is_not_an_error_of_the_page(started: Browser, step: int) -> None:
+    with student(started, "05-forming-a-swarm", f"#lesson=05-forming-a-swarm&step={step}") as s:
+        s.watch()
+
+        expect(s.page.locator(".terminal")).to_contain_text("Error")
+        expect(s.page.locator("#notice")).to_be_empty()
+        assert "step-2" not in (s.page.text_content("#screen") or "")
+
+
+def test_a_label_without_a_value_is_explained_in_the_terms_of_the_form(started: Browser) -> None:
+    with in_challenge(started, "06-five-stages") as s:
+        s.press("More…")
+        s.page.select_option("#verb", "label")
+        s.page.fill("dialog [name=label]", "w2")
+        s.page.fill("dialog [name=labels]", "ssd")
+        s.press("Apply")
+
+        expect(s.page.locator("dialog .error")).to_have_text("A label needs a name and a value, such as disk=ssd.")
+
+
+@pytest.mark.parametrize(
+    ("name", "verb", "field"), [("08-rolling-updates", "update", "order"), ("09-gossip", "partition", "port")]
+)
+def test_a_setting_that_a_challenge_needs_is_not_folded_away(
+    started: Browser, name: str, verb: str, field: str
+) -> None:
+    with in_challenge(started, name) as s:
+        s.press("More…")
+        s.page.select_option("#verb", verb)
+
+        expect(s.page.locator(f"dialog [name={field}]")).to_be_visible()
+
+
+@pytest.mark.parametrize("name", ["06-five-stages", "07-reconciliation"])
+def test_a_phone_shows_the_task_without_scrolling(started: Browser, name: str) -> None:
+    with student(started, name, viewport=PHONE) as s:
+        expect(s.page.locator(".lesson .text")).to_be_in_viewport(ratio=1)
+
+        s.page.locator(".steps button", has_text="★").click()
+        s.idle()
+
+        expect(s.page.locator(".lesson .goals")).to_be_in_viewport(ratio=1)

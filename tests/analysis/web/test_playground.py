@@ -127,6 +127,25 @@ def test_a_dropped_stack_runs_and_its_new_version_is_deployed_to_the_same_swarm(
     assert user.images == ["acme/app:1", "postgres:17"]
 
 
+def test_the_editor_holds_the_last_version_after_a_reload(user: User) -> None:
+    second = STACK.replace("postgres:16", "postgres:17")
+    user.start()
+    user.drop(second)
+    expect(user.page.locator("#done li")).to_contain_text(["Deploy mine.yml"])
+
+    user.page.reload()
+    user.wait_for_page()
+    user.press("Open…")
+
+    expect(user.page.locator("#scenario")).to_have_value(second)
+    expect(user.page.locator("#done li")).to_contain_text(["Deploy mine.yml"])
+
+    user.page.get_by_role("button", name="A swarm").click()
+    expect(user.page).to_have_url(re.compile("play=swarm"))
+    user.press("Open…")
+    expect(user.page.locator("#scenario")).to_have_value(re.compile("nginx"))
+
+
 def test_the_header_invites_a_stack_and_has_one_main_action_and_one_menu(user: User) -> None:
     page = user.page
     expect(page.locator("#invitation")).to_be_in_viewport(ratio=1)

@@ -2,10 +2,11 @@
 
 import os
 import re
+import shutil
 import subprocess
 import sys
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
@@ -15,7 +16,7 @@ from swarmsim.tools.play.lessons import lesson_files
 from swarmsim.tools.play.runs import MAX_RUNS
 from swarmsim.tools.play.server import MAX_REQUEST
 from tests.lab.bugs import source
-from tests.lab.page_steps import start_check, upload
+from tests.lab.page_steps import NEW_TERM, start_check, upload
 from .browser import TIMEOUT
 from .driver import LAPTOP, chromium, minimize, press
 
@@ -238,13 +239,13 @@ def passed_lessons(page: Page) -> list[int]:
     return [number for number, mark in enumerate(marks, 1) if mark == "✓"]
 
 
-def is_saving(response: Response) -> bool:
-    return response.url.endswith("save-progress")
+def saving(text: str) -> Callable[[Response], bool]:
+    return lambda response: response.url.endswith("save-progress") and text in (response.request.post_data or "")
 
 
 def pass_lesson_2(window: BrowserContext, address: str) -> Page:
     page = visit(window, f"{address}#lesson={LESSONS[1]}&step=challenge")
-    with page.expect_response(is_saving):
+    with page.expect_response(saving("swarmsim-passed")):
         solve_lesson_2(page)
     return page
 
@@ -253,12 +254,12 @@ def test_the_progress_of_all_tabs_survives_a_restart(window: BrowserContext, tmp
     step = f"#lesson={LESSONS[0]}&step=2"
     with running(tmp_path, "learn") as address:
         lesson, lab = visit(window, address + step), visit(window, f"{address}lab.html")
-        upload(lab, source("raft"))
+        upload(lab, source("raft", NEW_TERM, "self.log[0]"))
         pass_lesson_2(window, address)
-        with lesson.expect_response(lambda r: is_saving(r) and '"isWatched":true' in (r.request.post_data or "")):
+        with lesson.expect_response(saving('"isWatched":true')):
             lesson.locator(".choice").first.click()
         prediction = lesson.inner_text(".question")
-        with lab.expect_response(is_saving):
+        with lab.expect_response(saving("swarmsim-verdict")):
             start_check(lab, "elections", "1")
         for guarded, headers, status in (("lab", {"Origin": "null"}, 403), ("../lab", {}, 404)):
             for name in ("load-progress", "save-progress"):
@@ -266,18 +267,45 @@ def test_the_progress_of_all_tabs_survives_a_restart(window: BrowserContext, tmp
         assert lab.request.post(f"{address}lab/save-progress", data=" " * (MAX_REQUEST + 1)).status == 413
 
     with running(tmp_path, "learn") as address:
-        expect(visit(window, f"{address}lab.html").locator("#status")).to_have_text("PASS elections")
+        expect(visit(window, f"{address}lab.html").locator("#status")).to_have_text("FAIL elections")
         lesson = visit(window, address + step)
         expect(lesson.locator(".question")).to_have_text(prediction, use_inner_text=True)
         assert passed_lessons(lesson) == [2]
         press(lesson, "Lessons")
-        with lesson.expect_response(is_saving):
-            press(lesson, "Forget my predictions")
+        press(lesson, "Start afresh…")
+        with ExitStack() as stack:
+            for kind in ("passed", "step", "verdict"):
+                stack.enter_context(lesson.expect_response(saving(f"swarmsim-{kind}")))
+            press(lesson, "Erase my progress")
 
     with running(tmp_path, "learn") as address:
         lesson = visit(window, address + step)
         expect(lesson.locator(".choice")).to_have_count(3)
-        assert passed_lessons(lesson) == [2]
+        assert passed_lessons(lesson) == []
+        lab = visit(window, f"{address}lab.html")
+        expect(lab.locator("#stages button").first).to_contain_text("not checked")
+        expect(lab.locator("textarea")).to_have_value(source("raft", NEW_TERM, "self.log[0]"))
+
+
+def test_the_place_survives_a_restart_and_deleting_the_folder_erases_all_progress(
+    window: BrowserContext, tmp_path: Path
+) -> None:
+    with running(tmp_path, "learn") as address:
+        page = pass_lesson_2(window, address)
+        with page.expect_response(saving(LESSONS[5])):
+            page.evaluate(f"location.hash = 'lesson={LESSONS[5]}&step=3'")
+
+    with running(tmp_path, "learn") as address:
+        page = visit(window, address)
+        expect(page).to_have_url(f"{address}#lesson={LESSONS[5]}&step=3")
+        assert passed_lessons(page) == [2]
+
+        shutil.rmtree(folder := tmp_path / "swarmsim/labs/progress")
+        page.reload()
+
+        expect(page.locator("#panel")).to_have_attribute("aria-busy", "false")
+        assert (passed_lessons(page), folder.exists()) == ([], False)
+        expect(visit(window, address)).to_have_url(f"{address}#lesson={LESSONS[0]}&step=0")
 
 
 def test_progress_that_cannot_be_saved_or_read_is_reported_and_kept(window: BrowserContext, tmp_path: Path) -> None:
@@ -290,9 +318,9 @@ def test_progress_that_cannot_be_saved_or_read_is_reported_and_kept(window: Brow
         assert folder.read_text() == "a file in the folder's place"
 
         folder.unlink()
-        with page.expect_response(is_saving):
+        with page.expect_response(saving("swarmsim-passed")):
             page.reload()
-        [file] = folder.iterdir()
+        [file] = (file for file in folder.glob("*.json") if "swarmsim-passed" in file.read_text())
         file.write_text("{")
 
     with running(tmp_path, "learn") as address:
@@ -305,8 +333,9 @@ def test_progress_in_the_storage_of_an_earlier_release_is_taken_over(window: Bro
         page = visit(window, address)
         expect(page.locator("#panel")).to_have_attribute("aria-busy", "false")
         page.evaluate("name => localStorage['swarmsim-passed-lessons'] = JSON.stringify([name])", LESSONS[2])
-        with page.expect_response(is_saving):
+        with page.expect_response(saving("swarmsim-passed")):
             page.reload()
+        assert page.evaluate("localStorage['swarmsim-passed-lessons']") is None  # or deleting the folder would not work
 
     with running(tmp_path, "learn") as address:
         assert passed_lessons(visit(window, address)) == [3]

@@ -259,7 +259,11 @@ def test_a_condition_is_decided_from_the_run(true: dict[str, Any], false: dict[s
 @pytest.mark.parametrize(
     ("old", "new", "message"),
     [
-        ("propose: m1, value: y=2", "propose: m1, value: y=3", "the solution does not pass: y=2 is committed on 0"),
+        (
+            "propose: m1, value: y=2",
+            "propose: m1, value: y=3",
+            "the solution does not pass: y=2 was not proposed, only y=3",
+        ),
         ("propose: m2", "propose: m1", "mistake 1 passes the challenge"),
         ("committed: 1..", "committed: 0..", "doing nothing passes the challenge"),
         (

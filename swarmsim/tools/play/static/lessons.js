@@ -6,7 +6,7 @@ import { blockMarkup, find, h, inlineMarkup, patch, prefersReducedMotion } from 
 import { openLive } from "../../../analysis/web/static/live.js";
 import { Playground, isPlaygroundUrl } from "./playground.js";
 import { LessonProgress, ProgressStore } from "./progress.js";
-import { resumeRun, saveRun, showAddress } from "./runs.js";
+import { forgetChallengeRuns, resumeRun, saveRun, showAddress } from "./runs.js";
 
 /** The value of `setup.place.scene` during a lesson's challenge. */
 const CHALLENGE_SCENE = -1;
@@ -34,17 +34,14 @@ function partsOf(lesson) {
   return lesson.challenge ? [...lesson.steps, lesson.challenge] : lesson.steps;
 }
 
-/**
- * Return the initial state of a challenge. `verdict` holds the latest check's result until the student acts again.
- * `solution` has the actions of “Show a solution” that are still in the run.
- */
+/** Return the initial state of a challenge. `verdict` holds the latest check's result until the student acts again. */
 function newAttempt() {
-  return { verdict: /** @type {any} */ (null), failures: 0, isChecking: false, solution: /** @type {string[]} */ ([]) };
+  return { verdict: /** @type {any} */ (null), failures: 0, isChecking: false };
 }
 
-/** Return a text that identifies each action in a run's journal. */
-function actionKeys({ done, lifted }) {
-  return [...done, ...lifted].map(([at, action]) => JSON.stringify([at, action]));
+/** Return a text that identifies the actions in a run's journal, or "" if it has none. */
+function actionsKey({ done, lifted }) {
+  return [...done, ...lifted].map((action) => JSON.stringify(action)).join();
 }
 
 class Classroom {
@@ -62,11 +59,16 @@ class Classroom {
     this.challenge = newAttempt();
     /** The address under which the challenge's actions are saved, or "" outside a challenge. */
     this.savedAs = "";
+    /** True if a link has opened the page. Reloading it, or opening the bare address, saves no progress. */
+    this.isLinked = Boolean(location.hash) && performance.getEntriesByType("navigation")[0]?.toJSON().type !== "reload";
     this.navigationCount = 0; // lets async code detect that the student has moved on
     this.finishedNavigation = 0; // the `navigationCount` at which a step last reached its end
     this.playground = new Playground(page, () => this.enterPlayground());
     this.menu = find("top").insertBefore(document.createElement("nav"), find("top").querySelector(".tools"));
     this.menu.id = "classroom";
+    // A refusal in a story is planned, and the step's result explains it.
+    const reportRejection = page.actions.reportRejection.bind(page.actions);
+    page.actions.reportRejection = (act) => this.step || reportRejection(act);
     page.addEventListener("time", () => this.clampCursor());
     page.addEventListener("action", () => this.onAction());
     page.addEventListener("stop", () => this.saveProgress());
@@ -86,8 +88,9 @@ class Classroom {
     return this.progress.get(this.lesson, this.step);
   }
 
+  /** Whether any action of “Show a solution” is in the run. */
   get showsSolution() {
-    return this.challenge.solution.length > 0;
+    return this.isReady && "has_solution" in this.page.journal;
   }
 
   /** Save the current run's actions, unless they come from “Show a solution”. */
@@ -96,11 +99,17 @@ class Classroom {
     if (savedAs && page.setup.place?.lesson === lesson.name && !this.showsSolution) saveRun(page, savedAs);
   }
 
+  savePlace() {
+    if (this.lesson) this.progress.setPlace(this.lesson.name, String(this.step?.number ?? "challenge"));
+  }
+
   // ---- moving between steps ----
 
   async openFromUrl() {
     const params = new URLSearchParams(window.location.hash.slice(1));
-    const name = params.get("lesson") ?? this.page.setup.place?.lesson;
+    const place = this.lessons.some(({ name }) => name === this.progress.place?.lesson) ? this.progress.place : null;
+    const name = params.get("lesson") ?? (this.page.setup.place && (place ?? this.page.setup.place).lesson);
+    if (!params.has("step") && place && name === place.lesson) params.set("step", place.step);
     if (isPlaygroundUrl(params) || !name) {
       this.saveProgress();
       this.savedAs = "";
@@ -143,6 +152,7 @@ class Classroom {
     page.hideFuture(true);
     page.setFocus({ hide, highlight, start, until });
     showAddress(address, fromUrl);
+    if (navigation > 1 || this.isLinked) this.savePlace();
     this.render();
     if (window.scrollY > 0) window.scrollTo(0, 0);
     if (!step || !isLoaded) {
@@ -163,6 +173,8 @@ class Classroom {
     if (step?.select) page.select({ kind: "node", name: step.select });
     if (!step) page.allow([...lesson.challenge.allow, "reset", "undo"]);
     this.savedAs = step ? "" : address;
+    if (!step && this.progress.hasPassedWith(lesson, actionsKey(page.journal)))
+      this.challenge.verdict = { goals: lesson.challenge.goals.map(() => true) };
     if (step && this.state.isWatched) await this.skip(navigation);
     if (navigation !== this.navigationCount) return;
     this.isReady = true;
@@ -209,6 +221,7 @@ class Classroom {
   async watch(choice = 0) {
     const { page, step, navigationCount } = this;
     if (this.state.choice === undefined) this.progress.set(this.lesson, step, choice, false);
+    this.savePlace();
     page.notify("");
     page.stop();
     page.go(step.start);
@@ -245,11 +258,12 @@ class Classroom {
   // ---- the challenge ----
 
   onAction() {
-    const remaining = actionKeys(this.page.journal);
+    const hadVerdict = this.challenge.verdict;
     this.challenge.verdict = null;
-    this.challenge.solution = this.challenge.solution.filter((key) => remaining.includes(key));
     this.saveProgress();
+    this.savePlace();
     this.render();
+    if (hadVerdict) this.scrollToPicture(); // on a phone, the panel has moved above it
   }
 
   /** Have the simulator apply the last action and judge the run. Play up to that time, then show the verdict. */
@@ -277,19 +291,18 @@ class Classroom {
     if (response.ok && revision === page.revision) {
       challenge.verdict = response;
       if (!response.passed) challenge.failures++;
-      else if (!this.showsSolution) this.progress.pass(this.lesson);
+      else if (!this.showsSolution) this.progress.pass(this.lesson, actionsKey(page.journal));
     }
     this.render();
     this.scrollToResult();
   }
 
   async showSolution() {
-    const { page, lesson, challenge, navigationCount } = this;
+    const { page, lesson, navigationCount } = this;
     page.stop();
     const { ok, error } = await page.request({ op: "solve" });
     if (navigationCount !== this.navigationCount) return;
     if (!ok) return page.notify(error, true);
-    challenge.solution = actionKeys(page.journal);
     page.go(lesson.challenge.start);
     this.scrollToPicture();
     await this.check();
@@ -405,7 +418,7 @@ class Classroom {
     const { lesson, isReady, showsSolution } = this;
     const { title, text, goals: texts, hint, explanation } = lesson.challenge;
     const { verdict, failures, isChecking } = this.challenge;
-    const { goals, seen = [], limitations = [] } = verdict ?? {};
+    const { goals, seen = [], limitations = [], is_lost: isLost } = verdict ?? {};
     const isPassed = goals?.every(Boolean);
     const goal = (description, i) => {
       const result = goals?.[i] ? ["good", "✓", "met"] : ["bad", "✗", "not met"];
@@ -418,7 +431,10 @@ class Classroom {
       );
     };
     const limitation = ([, reason]) => h("p.limitation", null, inlineMarkup(`As in a real swarm, ${reason}.`));
-    const notYet = h("p", null, h("b.bad", null, "Not yet. "), "Go on, or press Start over if it is too late.");
+    const advice = isLost
+      ? "This run can no longer meet all goals, so press Start over."
+      : "Go on, or press Start over if it is too late.";
+    const notYet = h("p", null, h("b.bad", null, "Not yet. "), advice);
     const howToPass = "To pass the lesson, press Start over and take the actions yourself.";
     let outcome = [];
     if (showsSolution) outcome = [h("p", null, h("b", null, "One solution. "), howToPass), blockMarkup(explanation)];
@@ -464,15 +480,22 @@ class Classroom {
         h("span", null, h("b", null, lesson.title), h("small", null, lesson.summary)),
       );
     };
-    const forget = () => {
-      this.progress.clear();
-      this.page.actions.leaveDialog();
-      if (this.step) this.open(this.lesson, this.index);
-    };
     this.page.actions.openList("Lessons", [
       h("div.examples", null, this.lessons.map(item)),
-      h("button", { type: "button", onclick: forget }, "Forget my predictions"),
+      h("button", { type: "button", onclick: () => this.askToStartAfresh() }, "Start afresh…"),
     ]);
+  }
+
+  askToStartAfresh() {
+    const text = "This erases your predictions, passed lessons and lab verdicts. Your code in the labs is kept.";
+    this.page.actions.openDialog("Start afresh?", h("p", null, text), "Erase my progress", async () => {
+      await this.progress.clear();
+      this.savedAs = "";
+      forgetChallengeRuns();
+      this.page.actions.leaveDialog();
+      if (this.lesson) this.open(this.lessons[0], 0);
+      return { ok: true };
+    });
   }
 
   openTerms() {

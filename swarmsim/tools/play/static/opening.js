@@ -2,7 +2,7 @@
 // Gets the user's file into the playground: dropped, picked or pasted. Its text goes only to the page's own session.
 
 import { find, h } from "../../../analysis/web/static/dom.js";
-import { loadTypedTexts, saveTypedTexts } from "./storage.js";
+import { loadTypedTexts, readStorage, removeStorage, saveTypedTexts, writeStorage } from "./storage.js";
 
 const PLAYGROUND_EXAMPLES = [
   { example: "raft", title: "Raft", text: "Five servers, slowed down so that you can follow every message." },
@@ -10,6 +10,7 @@ const PLAYGROUND_EXAMPLES = [
 ];
 /** A larger file is not even read. The session has a lower limit of its own. */
 const MAX_FILE_BYTES = 400_000;
+const DRAFT_KEY = "swarmsim-draft";
 const INSPECT_DELAY_MS = 300; // after the last key
 const NOT_A_STACK = {
   variables: /** @type {[string, string][]} */ ([]),
@@ -105,10 +106,28 @@ export class Opening {
     this.redraw();
   }
 
+  /** Keep the draft for a reload of the present run, which would otherwise show the file that the run began with. */
+  saveDraft() {
+    writeStorage("sessionStorage", DRAFT_KEY, { ...this.request, address: this.playground.savedAs });
+  }
+
+  restoreDraft() {
+    const saved = readStorage("sessionStorage", DRAFT_KEY);
+    if (saved?.address !== this.playground.savedAs) return;
+    this.setDraft(saved.text, saved.file);
+    this.name = saved.name;
+    this.values = new Map(Object.entries(saved.variables));
+  }
+
+  forgetSavedDraft() {
+    removeStorage("sessionStorage", DRAFT_KEY);
+  }
+
   onInput(text) {
     if (this.editedIndex < 0) this.editedIndex = this.typedTexts.length;
     this.draft = this.typedTexts[this.editedIndex] = text;
     saveTypedTexts("scenarios", this.typedTexts);
+    this.saveDraft();
     this.showError("");
     clearTimeout(this.inspectTimer);
     this.inspectTimer = setTimeout(() => this.inspect(), INSPECT_DELAY_MS);
@@ -148,6 +167,7 @@ export class Opening {
 
   /** Deploy a new version of the running stack, and run any other file. Ask first if that would discard something. */
   async useDraft() {
+    this.saveDraft();
     let response = await this.inspect();
     const mustAsk = this.isOpen || this.page.setup.place || this.page.journal.done.length > 0;
     if (response.ok && response.is_new_version && !this.isOpen && !this.page.setup.place)
@@ -167,6 +187,7 @@ export class Opening {
 
   async deploy() {
     const { page } = this;
+    this.saveDraft();
     const response = await page.change({ op: "deploy", ...this.request, prune: this.prunes }, false);
     if (!response.ok) return this.markLine(response);
     page.notify([`The deploy of ${this.fileName || "the stack"} was sent to the swarm.`, ...response.notes].join("\n"));

@@ -101,6 +101,7 @@ export class Playground {
     if (!page.position) return;
     await resumeFirstRun(page);
     this.savedAs = FIRST_RUN;
+    this.opening.restoreDraft();
     this.saveActions();
     await startPlaying(page);
   }
@@ -122,6 +123,7 @@ export class Playground {
     if (!response.ok || (opening.isOpen && wasTyped)) return response;
     opening.setDraft(response.text, request.file); // resets `editedIndex`, unless the user has typed this same text
     opening.name = request.name ?? "";
+    opening.restoreDraft();
     if (wasTyped && opening.editedIndex < 0) this.page.notify("What you typed is kept. You can find it under “Open…”.");
     return response;
   }
@@ -135,6 +137,7 @@ export class Playground {
       this.savedAs = savedAs;
       return response;
     }
+    if (reason !== "url") this.opening.forgetSavedDraft();
     const isOwn = "file" in request;
     if (isOwn) writeStorage("sessionStorage", OWN_KEY, request);
     let address = isOwn ? OWN_ADDRESS : scenarioHash(response.text);

@@ -2,11 +2,13 @@
 // Keeps a student's progress: her predictions, the lessons that she has passed, and the verdicts of her labs. Each is an
 // item of its own in localStorage, so tabs cannot undo each other's work. A browser has separate storage for each port,
 // so `swarmsim learn` also keeps the items as files. Of two items with the same key, the one `saved` later counts.
+// An item is marked `hasFile` once the server has it. If its file is missing later, the student has deleted it.
 
-import { readStorage, removeStorage, writeStorage } from "./storage.js";
+import { readStorage, removeStorage, storedKeys, writeStorage } from "./storage.js";
 
 export const VERDICT_PREFIX = "swarmsim-verdict-";
-const [PASSED_PREFIX, STEP_PREFIX] = ["swarmsim-passed ", "swarmsim-step "];
+const [PASSED_PREFIX, STEP_PREFIX, PLACE_KEY] = ["swarmsim-passed ", "swarmsim-step ", "swarmsim-place"];
+const PREFIXES = [VERDICT_PREFIX, PASSED_PREFIX, STEP_PREFIX, PLACE_KEY];
 /** Browsers let requests with 64 kB in all outlive their page. */
 const MAX_KEEPALIVE_LENGTH = 2000;
 
@@ -40,9 +42,12 @@ export class ProgressStore {
     this.convertEarlierFormat();
     if (!this.ask) return "";
     try {
+      const hadFiles = this.keys.filter((key) => this.get(key)?.hasFile);
       const { items, unreadable } = await this.ask("load-progress");
       const onServer = new Map(items.map(({ key, saved }) => [key, saved]));
+      for (const key of hadFiles) if (!onServer.has(key) && !unreadable.length) this.remove(key);
       for (const item of items) if (item.saved > this.savedAt(item.key)) this.keep(item.key, item);
+      for (const { key, saved } of items) this.noteFile(key, saved);
       const isNewer = (key) => !onServer.has(key) || this.savedAt(key) > onServer.get(key);
       await Promise.all(this.keys.filter(isNewer).map((key) => this.send(key)));
       return unreadable.length ? `Some of your progress cannot be read, and is left out: ${unreadable.join(", ")}` : "";
@@ -58,16 +63,12 @@ export class ProgressStore {
     const add = (key, item) => this.get(key) ?? this.keep(key, item);
     for (const name of Array.isArray(passed) ? passed : []) add(PASSED_PREFIX + name, {});
     for (const [name, step] of steps) add(STEP_PREFIX + name, step);
+    if (!this.unstored.size) for (const key of ["passed-lessons", "watched-steps"]) this.remove(`swarmsim-${key}`);
   }
 
   get keys() {
-    const keys = new Set(this.unstored.keys());
-    try {
-      for (const key of Object.keys(localStorage)) keys.add(key);
-    } catch {
-      // storage is disabled
-    }
-    return [...keys].filter((key) => [VERDICT_PREFIX, PASSED_PREFIX, STEP_PREFIX].some((one) => key.startsWith(one)));
+    const keys = new Set([...this.unstored.keys(), ...storedKeys("localStorage")]);
+    return [...keys].filter((key) => PREFIXES.some((prefix) => key.startsWith(prefix)));
   }
 
   get(key) {
@@ -96,8 +97,20 @@ export class ProgressStore {
     return isStored;
   }
 
+  remove(key) {
+    this.unstored.delete(key);
+    removeStorage("localStorage", key);
+  }
+
+  noteFile(key, saved) {
+    const item = this.get(key);
+    if (item && !item.hasFile && this.savedAt(key) <= saved) this.keep(key, { ...item, hasFile: true });
+  }
+
   async send(key) {
-    await this.ask?.("save-progress", { ...this.get(key), key, saved: Math.max(1, this.savedAt(key)) });
+    const saved = Math.max(1, this.savedAt(key));
+    await this.ask?.("save-progress", { ...this.get(key), key, saved });
+    this.noteFile(key, saved);
   }
 }
 
@@ -115,11 +128,26 @@ export class LessonProgress {
   }
 
   hasPassed(lesson) {
-    return Boolean(this.store.get(PASSED_PREFIX + lesson.name));
+    const item = this.store.get(PASSED_PREFIX + lesson.name);
+    return Boolean(item) && !item.isErased;
   }
 
-  pass(lesson) {
-    this.store.set(PASSED_PREFIX + lesson.name, {});
+  /** Return whether the lesson is passed, and `actions` are either the ones that passed it or none. */
+  hasPassedWith(lesson, actions) {
+    return this.hasPassed(lesson) && ["", this.store.get(PASSED_PREFIX + lesson.name).actions].includes(actions);
+  }
+
+  pass(lesson, actions) {
+    this.store.set(PASSED_PREFIX + lesson.name, { actions });
+  }
+
+  /** The `lesson` and `step` at which the student was last. */
+  get place() {
+    return this.store.get(PLACE_KEY);
+  }
+
+  setPlace(lesson, step) {
+    if (this.place?.lesson !== lesson || this.place.step !== step) this.store.set(PLACE_KEY, { lesson, step });
   }
 
   /** Return a step's progress. `choice` starts at 1; it is 0 without a question, and undefined if not started. */
@@ -138,9 +166,10 @@ export class LessonProgress {
     this.store.set(stepStorageKey(lesson, step), { text: step.choices[choice - 1] ?? "", isWatched });
   }
 
-  /** Forget the steps. An empty item takes the place of each, so that no older copy comes back. */
-  clear() {
+  /** Erase all progress. An empty item takes the place of each, so that no older copy comes back. */
+  async clear() {
+    await this.store.load(); // another browser may have added items
     this.steps.clear();
-    for (const key of this.store.keys) if (key.startsWith(STEP_PREFIX)) this.store.set(key, {});
+    for (const key of this.store.keys) this.store.set(key, { isErased: true });
   }
 }

@@ -2,7 +2,7 @@
 // Keeps the actions of each run in the tab's sessionStorage. From these, a run is repeated after a reload, in a duplicated
 // tab, and if the server has dropped it.
 
-import { readStorage, writeStorage } from "./storage.js";
+import { readStorage, removeStorage, storedKeys, writeStorage } from "./storage.js";
 
 const [RUN_KEY, LAST_ADDRESS_KEY] = ["swarmsim-run", "swarmsim-last-address"];
 
@@ -24,6 +24,11 @@ export function saveRun(page, address) {
   const nodes = settings && page.setup.nodes;
   writeStorage("sessionStorage", `${RUN_KEY} ${address}`, { ...page.journal, now: page.model.end, settings, nodes });
   writeStorage("sessionStorage", LAST_ADDRESS_KEY, address);
+}
+
+export function forgetChallengeRuns() {
+  for (const key of storedKeys("sessionStorage"))
+    if (key.startsWith(`${RUN_KEY} #lesson=`)) removeStorage("sessionStorage", key);
 }
 
 /** Return the address of the run that this tab has saved last. */
@@ -50,6 +55,7 @@ export async function resumeRun(page, address) {
   if (settings && JSON.stringify(settings) !== JSON.stringify(runSettings(page.setup)))
     await page.request({ op: "configure", ...settings });
   if (!run.done?.length && !run.lifted?.length && !run.branches?.length) return false;
+  page.actions.branchCount = run.branches?.length ?? 0; // these are not new, so they get no notice
   const { ok, error } = await page.request({ op: "resume", ...run });
   if (!ok) page.notify(`Your earlier actions could not be repeated: ${error}`, true);
   return ok;
@@ -61,6 +67,7 @@ export async function resumeRun(page, address) {
  */
 export async function resumeFirstRun(page) {
   if (page.revision === 1) await resumeRun(page, FIRST_RUN);
+  else if (page.actions.branchCount) page.notify(""); // its branches are not new
 }
 
 /** Change the URL's hash. Unless `replaces` is true, the Back button returns to the previous hash. */

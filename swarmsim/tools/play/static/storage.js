@@ -32,6 +32,15 @@ export function removeStorage(storage, key) {
   }
 }
 
+/** @param {"localStorage" | "sessionStorage"} storage */
+export function storedKeys(storage) {
+  try {
+    return Object.keys(window[storage]);
+  } catch {
+    return []; // storage is disabled
+  }
+}
+
 /**
  * Return texts that were typed in this tab. They outlast a reload, and following a link.
  * @returns {string[]}
