@@ -11,8 +11,10 @@ from typing import Any
 from swarmsim.api.values import format_duration, format_times
 from swarmsim.text import closest_match, describe_value, format_names, quoted_number_error, suggest
 from ..compose.reader import KeyPath
+from ..files.writer import as_flow
 from ..language import selectors
 from ..language.event_fields import KINDS
+from ..language.event_guesses import corrected
 from ..language.expectation import format_spec_field
 from ..language.hints import intended_word, likely_keys
 from ..language.problems import ProblemCollector, allowed_keys
@@ -56,7 +58,7 @@ def _parse_event_condition(
     data: Mapping[Any, Any], known: KnownNames, path: KeyPath, problems: ProblemCollector
 ) -> EventCondition | None:
     name, count = data["event"], data.get("count", 1)
-    if not _is_event(name, path, problems):
+    if not _is_event(data, path, problems):
         return None
     if type(count) is not int or count < 1:
         text = quoted_number_error(count) or f"`count: {count}` is not a valid number of events; write count: 3"
@@ -66,14 +68,13 @@ def _parse_event_condition(
     return parse_event_fields(name, fields, known, path, problems, count)
 
 
-def _is_event(name: Any, path: KeyPath, problems: ProblemCollector) -> bool:
-    if str(name) not in KINDS:
-        of_container = str(name).replace("Task", "Container")  # a task's container starts and exits
-        hint = suggest(
-            of_container if of_container in KINDS else str(name), KINDS, "`swarmsim list events` shows them all"
-        )
+def _is_event(data: Mapping[Any, Any], path: KeyPath, problems: ProblemCollector) -> bool:
+    name = str(data["event"])
+    if name not in KINDS:
+        meant = corrected(data)
+        hint = f"write {as_flow(meant)}" if meant else suggest(name, KINDS, "`swarmsim list events` shows them all")
         problems.add((*path, "event"), f"unknown event `{name}`; {hint}")
-    return str(name) in KINDS
+    return name in KINDS
 
 
 def _parse_event_count(
@@ -81,7 +82,7 @@ def _parse_event_count(
 ) -> Expectation | None:
     """Parse an item of `expect` that has the key `event`. The keys that its model lacks are the event's fields."""
     problems_before = len(problems.collected)
-    if not _is_event(data["event"], path, problems):
+    if not _is_event(data, path, problems):
         return None
     timing_keys = (key for key in ("at", "within", "reached_within", "after") if key in data)
     if key := next((key for key in timing_keys if key not in KINDS[data["event"]]._fields), None):

@@ -1,9 +1,11 @@
 """`event` in `expect` counts the events of the trace that have certain values."""
 
+import re
 from typing import Any
 
 import pytest
 from jsonschema import Draft202012Validator
+from ruamel.yaml import YAML
 
 import swarmsim
 from swarmsim.analysis.checks.rows import verdict_rows
@@ -222,3 +224,23 @@ def test_the_schema_for_editors_knows_the_fields_of_each_event() -> None:
 
     assert validator.is_valid(SWARM | {"expect": [keys | {"count": count} for keys, count in COUNTS]})
     assert not any(validator.is_valid(SWARM | {"expect": [keys]}) for keys in wrong)
+
+
+@pytest.mark.parametrize(
+    ("guess", "count"),
+    [
+        *((f"Task{word}", 2) for word in ("Created", "Assigned", "Scheduled", "Pending", "Running", "Started")),
+        *((f"Task{word}", 1) for word in ("Failed", "Killed", "Restarted", "Stopped")),
+        ("TaskRejected", 0),
+    ],
+)
+def test_a_guessed_event_of_a_task_gets_an_expectation_that_counts_each_task_once(guess: str, count: int) -> None:
+    keys: Keys = {"timeline": [{"at": "10s", "kill": "web.2"}]}
+    with pytest.raises(ScenarioError) as refused:
+        run({"event": guess, "task": "web.2", "count": count}, **keys)
+
+    written = YAML(typ="safe").load(re.findall(r"write ({.*})", str(refused.value))[0])
+
+    assert (written["name"], written["count"]) == ("web.2", count)
+    assert run(written | {"count": count + 1}, **keys).exit_code == 1
+    assert run(written, **keys).exit_code != 1
