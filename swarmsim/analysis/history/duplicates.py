@@ -11,7 +11,7 @@ if TYPE_CHECKING:
 
 
 class Duplicate(NamedTuple):
-    """An old container that still ran when the next one of its replica started."""
+    """Two containers of one replica. The old one is that of the task that was created first."""
 
     service: str
     replica: str
@@ -37,7 +37,9 @@ def read_duplicates(history: History) -> list[Duplicate]:
         for task, node in containers.items():
             ongoing.setdefault(task, []).append(len(duplicates))
             ongoing.setdefault(e.task, []).append(len(duplicates))
-            is_down = history.nodes.by_name[node].state.at(recorded.at) is NodeState.DOWN
-            duplicates.append(Duplicate(e.service, e.name, node, Period(recorded.at, FOREVER), is_down))
+            is_late = history.tasks.by_id[e.task].created_at < history.tasks.by_id[task].created_at
+            old_node = e.node if is_late else node
+            is_down = history.nodes.by_name[old_node].state.at(recorded.at) is NodeState.DOWN
+            duplicates.append(Duplicate(e.service, e.name, old_node, Period(recorded.at, FOREVER), is_down))
         containers[e.task] = e.node
     return [duplicate for duplicate in duplicates if duplicate.period.length]

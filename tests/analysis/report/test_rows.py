@@ -85,7 +85,8 @@ def check_rows(result: swarmsim.Result) -> None:
             for name in services:
                 service, counts = history.services.by_name[name], history.replicas.of(name).counts
                 if service.stored.at(row.at):
-                    cells.append(f"{counts[View.AVAILABLE].at(row.at)}/{service.desired.at(row.at)}")
+                    count = max(counts[view].at(row.at) for view in (View.AVAILABLE, View.SERVING))
+                    cells.append(f"{count}/{service.desired.at(row.at)}")
             expected.append(cells)
         lines = timeline_lines(result, missing_data, room)
         assert max(len(line.text) for line in lines) <= 100
@@ -190,3 +191,25 @@ def test_rows_wrap_in_a_terminal_of_80_columns(monkeypatch: pytest.MonkeyPatch) 
 @pytest.mark.parametrize("seed", [63, 170, 361])
 def test_no_row_of_new_roles_follows_its_own_effect(seed: int) -> None:
     check_rows(swarmsim.run(swarmsim.Scenario.from_data(generate_scenario(seed, raft_only=True), "generated"), seed))
+
+
+def test_the_old_task_is_the_one_that_was_created_first() -> None:
+    web = {"image": "nginx:1.27", "deploy": {"replicas": 3, "placement": {"constraints": ["node.role==worker"]}}}
+    scales = ({"at": at, "scale": "web", "replicas": n} for at, n in (("10s", 10), ("10.2s", 2), ("10.4s", 5)))
+    result = run(*scales, services={"web": web})
+    created = [r.event for r in result.trace.of(ev.TaskChanged) if r.event.action == "CREATE"]
+    first, second = (result.history.tasks.by_id[e.task].last.node for e in created if e.name == "web.4")
+
+    (line,) = (text for text in rows(result, everything=False) if "as well" in text)
+
+    assert f"the new web.4 on {second}" in line
+    assert [each.old_node for each in result.history.duplicates if each.replica == "web.4"] == [first]
+
+
+def test_a_services_column_shows_a_surplus() -> None:
+    web = {"image": "web:1", "deploy": {"update_config": {"order": "start-first"}}, "x-sim": {"stop": "5s"}}
+    result = run({"at": "10s", "update": "web", "image": "web:2"}, services={"web": web})
+
+    lines = timeline_lines(result, find_missing_data(result), 1000)
+
+    assert {count for line in lines for count in re.findall(r"\d+/\d+", line.text[: line.text_start])} == {"1/1", "2/1"}

@@ -112,8 +112,9 @@ class NodeRoleChanged(NodeNote):
 
 
 class TaskStarted(NamedTuple):
-    #: The node on which an older container of the same replica still runs, or "".
-    old_node: str
+    #: The node on which another container of the replica still runs, or "", and whether its task is `old` or `new`.
+    other_node: str
+    other_age: str
     boot_time: Micros
     #: During an update: the spec that is rolled out, and all containers that start with it.
     spec: ev.ServiceChanged | None = None

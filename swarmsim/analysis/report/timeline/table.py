@@ -73,7 +73,8 @@ class _Table:
         cells = [format_timestamp(at, " s") if self.has_nodes or at >= UNITS["h"] else f"{at / 1e6:.1f} s"]
         for name in self.services:
             service = self.history.services.by_name[name]
-            available = self.history.replicas.of(name).counts[View.AVAILABLE].at(at)
+            counts = self.history.replicas.of(name).counts
+            available = max(counts[View.AVAILABLE].at(at), counts[View.SERVING].at(at))  # with any surplus
             is_done = at >= service.running.times[-1] and has_finished(self.history, name)
             count = "done" if is_done else f"{available}/{service.desired.at(at)}"
             cells.append(count if service.stored.at(at) else "")

@@ -83,7 +83,9 @@ def container_notes(history: History) -> Iterator[Note[Any]]:
                 key = (event.service if is_updating else "") + (" killed" if stop.is_killed else "")
                 yield Note(at, seq, stop, ANY_ROOT, key)
             continue
-        fact = TaskStarted(next(iter(containers.values()), ""), boot_times.get(event.task, 0))
+        other = next(iter(containers), event.task)
+        is_newer = history.tasks.by_id[other].created_at > history.tasks.by_id[event.task].created_at
+        fact = TaskStarted(containers.get(other, ""), "new" if is_newer else "old", boot_times.get(event.task, 0))
         containers[event.task] = event.node
         restart = history.tasks.restarts.get(event.task)
         if spec := _spec_rolled_out(history, recorded):

@@ -101,9 +101,10 @@ def format_started(group: NoteGroup[TaskStarted], history: History) -> list[str]
     lines = [text + times_suffix(group, history)]
     if boot_time := max(fact.boot_time for fact in group.facts):
         lines.append(f"booting takes {'up to ' if len(events) > 1 else ''}{format_seconds(boot_time)}")
-    old = [event._replace(node=fact.old_node) for event, fact in zip(events, group.facts, strict=True) if fact.old_node]
-    if old:
-        lines.append(f"still running as well: the old {_with_nodes(old, 'on')}")
+    for age in ("old", "new"):
+        pairs = ((event, fact) for event, fact in zip(events, group.facts, strict=True) if fact.other_age == age)
+        if others := [event._replace(node=fact.other_node) for event, fact in pairs if fact.other_node]:
+            lines.append(f"still running as well: the {age} {_with_nodes(others, 'on')}")
     return lines
 
 
