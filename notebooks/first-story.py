@@ -159,13 +159,18 @@ from swarmsim.analysis import plots
 plots.run_figure(swarm.trace, plots.Heading("What happens when a worker loses power?"), end=swarm.now)
 
 # %% [markdown]
-# * **Managers**: nothing changes. Only a worker was lost, so there is no election.
 # * **Services**: the hatched area shows the missing replicas, from the crash until the replacements start. The dotted
 #   line is the count in the store: twelve while only ten are running, and then fourteen while twelve are running.
 # * **Nodes**: the two tasks on `w1` are still `RUNNING` in the store, although their containers are gone. Their
 #   replacements wait on other nodes for the restart delay, and then run.
 # * **Stages**: the first task spent most of its start with the agent, which pulls the image and starts the container.
 #
+# A second figure follows the tasks of one service. It shows how long the managers counted on the two dead ones.
+
+# %%
+plots.tasks(swarm.trace, "web", end=swarm.now)
+
+# %% [markdown]
 # ## The worker comes back
 #
 # **Predict:** will the swarm move two tasks back to `w1`?

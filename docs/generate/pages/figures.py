@@ -10,6 +10,15 @@ more than six rows, some passed expectations are only counted. The panels below 
 Raft-only cluster, or a swarm that lost a write, also gets [its logs](../running.md#draw-the-logs): just before their
 two main repairs, and at the end."""
 
+TASKS = """\
+## Tasks
+
+[`--tasks`](../running.md#draw-a-services-tasks) has the faults, the commands and the leader at the top. Below, a dot
+marks the creation of a task, and a bar the life of its container, coloured by version. A replacement is numbered, as
+in `task 2`. The line under a bar is solid while the managers count on the task. It is dotted once they want it stopped,
+but have not heard that it has. A wait is named after its problem, or else its longest part. A mark that does not fit is
+repeated below the axis."""
+
 MESSAGES = """\
 ## Messages
 
@@ -28,6 +37,7 @@ LOGS = """\
 [`--logs`](../running.md#draw-the-logs) draws a box for each entry. Its edge is solid if that server knows that the
 entry is committed, and red if another entry was committed there first. A cross marks an entry that is gone in the
 next picture. In long logs, one box stands for a range of indexes, but never hides where two logs begin to differ.
+A server that a partition cuts off from a majority is shaded, and the moment's title names any other broken link.
 
 A moment that does not occur in the run is left out, with a note. In Python, it is an error."""
 
@@ -72,6 +82,7 @@ def page() -> Iterator[str]:
     yield "# Figures and pages"
     yield "These are the details of the figures of [`run`](../running.md), and of the [viewer](../viewer.md)."
     yield USUAL
+    yield TASKS
     yield MESSAGES
     yield LOGS
     yield LINKS

@@ -17,7 +17,9 @@ from swarmsim.errors import SwarmsimError
 from swarmsim.text import count_of
 from ..history import History, TraceSource, read
 from ..history.log_states import LogEntry
+from ..history.reachability import Split
 from . import style
+from .entries import BAR_COLOR
 from .log_columns import LogRow, fold, log_rows
 from .moments import LogMoment, find_moments, read_moments, telling_moments
 from .names import short_names
@@ -26,6 +28,7 @@ from .time_axis import Time, plot_period
 
 #: In inches: a slide, its margin, and the height of its title.
 SLIDE_WIDTH, SLIDE_HEIGHT, SLIDE_MARGIN, SLIDE_TITLE = 40 / 3, 7.5, 0.35, 0.65
+CUT_OFF = "cut off from a majority"
 #: In inches: the panel of the usual figure.
 PANEL_WIDTH, MAX_PANEL_HEIGHT = style.WIDTH - 0.3, 5.0
 #: In rows: the size of a box, the line of indexes, and the gap between two moments.
@@ -130,6 +133,7 @@ class LogDrawing:
     ) -> None:
         self.moments, self.width, self.scale = moments, width, scale
         self.pictures = log_rows(history, moments)
+        self.splits = {at: history.reachability.split(at) for at, _ in moments if history.reachability.blocks.at(at)}
         self.rows = [row for rows in self.pictures for row in rows]
         short = short_names(history)
         self.names = {row.server: style.truncate_start(short[row.server], 3, NAME_SIZE) for row in self.rows}
@@ -228,7 +232,11 @@ class LogDrawing:
 
     def _draw_moment(self, x: float, y: float, moment: LogMoment, rows: Sequence[LogRow]) -> None:
         size = 1.2 * self.scale.font if self.scale is SLIDE else self.scale.font
-        title = style.truncate(moment.title, self.step_x - GAP * self.row, size, "bold")
+        split = self.splits.get(moment.at, Split("", ()))
+        links = [f"{a}–{b}" for a, b in split.missing if a in self.names and b in self.names]
+        links += [f"{a}→{b}" for a, b in split.one_way if a in self.names and b in self.names]
+        title = moment.title + (f" · no link {', '.join(links)}" if links else "")
+        title = style.truncate(title, self.step_x - GAP * self.row, size, "bold")
         self._write(x, y + self.scale.line / 2, title, size, ha="left", weight="bold")
         edges = [x + edge * self.row for edge in self.edges]
         y += self.scale.line + INDEX_HEIGHT * self.row / 2
@@ -237,6 +245,10 @@ class LogDrawing:
             self._write((left + right) / 2, y, _indexes(column), INDEX_SIZE * self.row, color=SOFT)
         for number, row in enumerate(rows):
             middle = y + (INDEX_HEIGHT / 2 + number + 0.5) * self.row
+            if row.server in split.cut_off:
+                self.signs.add(CUT_OFF)
+                band = edges[-1] - x + 0.08 * self.row, 0.98 * self.row, BAR_COLOR
+                self._draw_box(x - 0.04 * self.row, middle, *band, zorder=0.5, label=CUT_OFF)
             self._draw_server(x, middle, row, edges)
 
     def _draw_server(self, x: float, y: float, row: LogRow, edges: Sequence[float]) -> None:
@@ -292,12 +304,13 @@ class LogDrawing:
         font, line = self.scale.font, self.scale.line
         keys = {"known to be committed": COMMITTED, "not known to be committed": UNCOMMITTED}
         keys |= {"contradicts an earlier commit": CONTRADICTING} if any(r.contradicting for r in self.rows) else {}
+        keys |= {CUT_OFF: {"color": BAR_COLOR}} if CUT_OFF in self.signs else {}
         keys |= {"gone in the next picture": {}} if any(row.lost for row in self.rows) else {}
         font = min(font, self.width / sum(text_width(text, 1) + 1 / 25 for text in keys))
         x, y = 0.0, self.height - 1.3 * line
         for text, edge in keys.items():
             if edge:
-                self._draw_box(x, y, font / 60, font / 60, "white", **edge)
+                self._draw_box(x, y, font / 60, font / 60, **{"color": "white", **edge})
             else:
                 self._draw_cross(x + font / 120, y, font)
             self._write(x + font / 42, y, text, font, ha="left")

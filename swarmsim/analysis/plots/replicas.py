@@ -6,6 +6,7 @@ get a strip, and the others are counted.
 
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import groupby
 from typing import Any, NamedTuple
 
 from matplotlib.axes import Axes
@@ -91,7 +92,8 @@ def wrong_beliefs(service: ServiceHistory, shown: Period) -> list[Belief]:
     """Return the managers' count where it differs from what runs, for longer than a report takes."""
     spans = joint_spans(shown.since, shown.until, service.listed, service.running)
     shortest = max(NOTABLE, min_visible_time(shown.length))
-    return [(a, b, listed) for a, b, (listed, running) in spans if listed != running and b - a >= shortest]
+    runs = (list(run) for differs, run in groupby(spans, lambda span: span[2][0] != span[2][1]) if differs)
+    return [(a, b, listed) for run in runs if run[-1][1] - run[0][0] >= shortest for a, b, (listed, _) in run]
 
 
 def choose_services(
@@ -202,7 +204,8 @@ def _draw_strip(
 ) -> CountToY:
     # The top of the scale: the largest of all counts, where the unreachable tasks are stacked on the serving ones.
     peak = max(1, *(max(*counts, counts.serving + counts.unreachable) for _, _, counts in spans))
-    peak = max([peak, *(count for _, _, count in beliefs)])
+    believed = [count for _, _, count in reversed(beliefs)]
+    peak = max([peak, *believed])
 
     def y(number: float) -> float:
         return row + 1 - 0.06 - (1 - TOP_MARGIN - 0.06) * number / peak
@@ -227,9 +230,7 @@ def _draw_strip(
     lowest = [outage.lowest for outage in downtime.outages]
     reached = [number for counts in reversed(lasting) for number in (counts.serving, counts.desired)]
     labeled: list[int] = []
-    for number in dict.fromkeys(
-        [0, min(peak, _scale_max(service)), *lowest, *reached, *(count for _, _, count in beliefs)]
-    ):
+    for number in dict.fromkeys([0, min(peak, _scale_max(service)), *lowest, *believed, *reached]):
         if all(abs(y(number) - y(other)) * style.row_height(axes) > 0.11 for other in labeled):
             labeled.append(number)
             style.draw_scale_label(axes, y(number), str(number), SCALE_SIZE)

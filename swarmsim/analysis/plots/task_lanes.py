@@ -7,7 +7,7 @@ from swarmsim.api.grouping import group_by
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
 from swarmsim.text import format_length, natural_key
-from swarmsim.trace.events import TaskChanged
+from swarmsim.trace.events import ContainerExited, ContainerStarted, TaskChanged
 from ..history import History
 from ..history.paths import overlaps
 from ..history.services import should_run
@@ -19,9 +19,11 @@ NOTABLE: Micros = 1_000_000
 
 
 class Life(NamedTuple):
-    """The periods of one task. A container starts at most once, but the store can miss that."""
+    """The periods of one task. In the rare case that it runs on a second node, that container gets its own."""
 
     last: TaskChanged
+    node: str
+    exit: str  # how its container ended, unless an agent stopped it or its host crashed
     wait: Period  # from its creation until its container starts, or it is given up
     container: list[Period]
     counted: list[Period]  # it is RUNNING in the store, and should be
@@ -36,6 +38,11 @@ class Life(NamedTuple):
     @property
     def dead_but_counted(self) -> list[Period]:
         return [each for each in subtract_periods(self.counted, self.container) if each.length >= NOTABLE]
+
+
+class Container(NamedTuple):
+    period: Period
+    exit: str = ""
 
 
 class Lane(NamedTuple):
@@ -62,7 +69,11 @@ def task_lanes(history: History, service: str, shown: Period) -> list[Lane]:
         return life.last.node if is_global else str(with_readable_name(life.last, history).name)
 
     tasks = (task for task in history.tasks.by_id.values() if task.last.service == service)
-    lives = (_life(history, task, shown.until) for task in tasks if task.created_at < shown.until)
+    containers = _containers(history, service, shown.until)
+    created = (task for task in tasks if task.created_at < shown.until)
+    lives = (
+        life for task in created for life in _lives(history, task, containers.get(task.last.task, {}), shown.until)
+    )
     by_lane = group_by((life for life in lives if life.until > shown.since), lane_of)
     return [_lane(name, by_lane[name], shown) for name in sorted(by_lane, key=natural_key)]
 
@@ -77,15 +88,33 @@ def _lane(name: str, lives: list[Life], shown: Period) -> Lane:
     return Lane(name, rows, [period for period in copies if period.length >= NOTABLE // 2])
 
 
-def _life(history: History, task: TaskHistory, end: Micros) -> Life:
+def _containers(history: History, service: str, end: Micros) -> dict[str, dict[str, Container]]:
+    """Return the containers by task and node."""
+    containers: dict[str, dict[str, Container]] = {}
+    for recorded in history.trace.of(ContainerStarted, ContainerExited):
+        at, e = recorded.at, recorded.event
+        if e.service == service and at < end:
+            own = containers.setdefault(e.task, {})
+            if type(e) is ContainerStarted:
+                own[e.node] = Container(Period(at, end))
+            elif e.node in own:
+                text = {"exited": f"exit {e.code}", "killed": "killed"}.get(e.why, "")
+                own[e.node] = Container(Period(own[e.node].period.since, at), text)
+    return containers
+
+
+def _lives(history: History, task: TaskHistory, containers: dict[str, Container], end: Micros) -> Iterator[Life]:
     def stored(holds: Callable[[TaskChanged], bool]) -> list[Period]:
         return merge_periods(_periods_in_store(task, holds, end))
 
-    container = [Period(since, until) for since, until, node in task.container.spans(0, end) if node]
+    own = containers.get(task.last.node)
+    container = [own.period] if own else []
     wanted = stored(lambda e: should_run(e) and e.now < TaskState.RUNNING)
     ends_wait = container[0].since if container else wanted[-1].until if wanted else task.created_at
-    return Life(
+    yield Life(
         task.last,
+        task.last.node,
+        own.exit if own else "",
         Period(task.created_at, max(task.created_at, ends_wait)),
         container,
         stored(lambda e: e.now is TaskState.RUNNING and should_run(e)),
@@ -93,6 +122,9 @@ def _life(history: History, task: TaskHistory, end: Micros) -> Life:
         _problem(history, task, ends_wait),
         _why_waiting(history, task, ends_wait),
     )
+    for node, (period, text) in containers.items():
+        if node != task.last.node:
+            yield Life(task.last, node, text, Period(period.since, period.since), [period], [], [], "", "")
 
 
 def _periods_in_store(task: TaskHistory, holds: Callable[[TaskChanged], bool], end: Micros) -> Iterator[Period]:

@@ -7,9 +7,9 @@ from typing import Any
 
 from matplotlib.axes import Axes
 from matplotlib.patches import Rectangle
-from matplotlib.ticker import MaxNLocator
 
 from swarmsim.api.grouping import group_by
+from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
 from swarmsim.text import format_length, join_and, suggest
@@ -18,10 +18,10 @@ from ..history.services import ServiceHistory
 from ..history.step_function import Period, clip_periods, joint_spans, subtract_periods
 from . import style
 from .entries import EntryWindow, draw_strip, entry_windows, seen_from, strip_height
-from .names import short_names
+from .names import list_nodes, short_names
 from .replicas import BELIEVED_KEY, DESIRED_KEY, UPDATE_LABELS
 from .steps import downsample
-from .style import BLACK, GREEN, INK, OFF, SMALL, SOFT, VERMILLION, LegendKey, Picture
+from .style import BLACK, INK, OFF, SMALL, SOFT, VERMILLION, LegendKey, Picture
 from .task_lanes import Lane, Life, task_lanes
 from .time_axis import Time, axis_period, draw_time_axis, plot_period
 
@@ -31,9 +31,15 @@ BAND_HEIGHT, COUNTS_HEIGHT, HEADER_HEIGHT, FOOTER_HEIGHT, MIN_ROW, MAX_ROW = 0.1
 BELIEF, NOTE_COLOR = BELIEVED_KEY.color, "#B84A00"
 BACKING = {"facecolor": "white", "edgecolor": "none", "pad": 0.3}
 VERSION_FILLS = ("#A8DCC8", "#A9CFF0", "#F3E79B", "#E9C3DA")
-RUNNING_KEY, WRONG_KEY = LegendKey("really running", GREEN, line="-"), LegendKey("the two differ", "#E3D5EE", "none")
-WAIT_KEY, COUNTED_KEY = LegendKey("task waits", SOFT, line=":"), LegendKey("counted on", BELIEF, "none", height=0.3)
-GIVEN_UP_KEY = LegendKey("given up, still believed to run", BELIEF, line=(0, (1, 1)))
+RUNNING_KEY, WRONG_KEY = (
+    LegendKey("really running", "#6CCBAE", line="-"),
+    LegendKey("belief and reality differ", "#E3D5EE", "none"),
+)
+WAIT_KEY, COUNTED_KEY = (
+    LegendKey("new task waits", SOFT, line=":"),
+    LegendKey("managers count on it", BELIEF, "none", height=0.3),
+)
+GIVEN_UP_KEY = LegendKey("given up, but believed to run", BELIEF, line=(0, (1, 1)))
 
 
 @style.styled
@@ -44,13 +50,13 @@ def tasks(trace: TraceSource, service: str, start: Time | None = None, end: Time
     """
     history = read(trace)
     own = find_service(history, service)
-    windows = _windows(history, own)
-    shown = plot_period(history, start, _default_end(history, own, windows, start) / 1e6 if end is None else end)
-    visible = (w for w in windows if w.start <= shown.until and max(w.start, w.until or 0) >= shown.since)
-    windows = [seen_from(w._replace(until=w.until and min(w.until, shown.until)), shown.since) for w in visible]
+    shown = plot_period(history, start, _default_end(history, own, start) / 1e6 if end is None else end)
+    visible = (w for w in _windows(history, own, shown.until) if max(w.start, w.until or 0) >= shown.since)
+    windows = [seen_from(window, shown.since) for window in visible]
 
     figure, top = Picture(figsize=(style.WIDTH, HEIGHT), dpi=DPI), HEIGHT - 0.36
-    figure.alt_text = f"{service}: what is desired, what the managers believe, and what really runs"
+    kind = " (global)" if own.mode == "global" else ""
+    figure.alt_text = f"{service}{kind}: what is desired, what the managers believe, and what really runs"
     title = style.truncate(figure.alt_text, style.WIDTH - 0.3, style.LARGE, "bold")
     figure.text(0.15 / style.WIDTH, 1 - 0.1 / HEIGHT, title, size=style.LARGE, weight="bold", va="top")
 
@@ -64,10 +70,10 @@ def tasks(trace: TraceSource, service: str, start: Time | None = None, end: Time
     if windows:
         draw_strip(add_axes(strip_height(windows, shown.length, AXIS_WIDTH)), windows, shown.length, shown.since)
     _draw_leaders(add_axes(BAND_HEIGHT, 0.03), history)
-    _draw_counts(add_axes(COUNTS_HEIGHT, HEADER_HEIGHT), own)
-    lanes, room = task_lanes(history, own.name, shown), top - HEADER_HEIGHT - 0.1 - FOOTER_HEIGHT
-    kept, folded = _fold(lanes, shown, int(room / MIN_ROW))
+    room = top - COUNTS_HEIGHT - 2 * HEADER_HEIGHT - 0.1 - FOOTER_HEIGHT
+    kept, folded = _fold(task_lanes(history, own.name, shown), shown, int(room / MIN_ROW))
     rows = max(1, sum(len(lane.rows) for lane in kept) + len(folded))
+    _draw_counts(add_axes(COUNTS_HEIGHT + max(0, room - rows * MAX_ROW), HEADER_HEIGHT), own)
     axes = add_axes(min(room, rows * MAX_ROW), HEADER_HEIGHT + 0.1)
     draw_time_axis(axes, history, shown.until, start=shown.since)
     drawing = _LaneDrawing(axes, history, kept, folded)
@@ -86,15 +92,22 @@ def find_service(history: History, name: str) -> ServiceHistory:
     return services[matches[0]]
 
 
-def _windows(history: History, service: ServiceHistory) -> list[EntryWindow]:
-    """Return the faults, the commands and the turns of the service's updates."""
-    states = ((at, UPDATE_LABELS.get(state)) for at, _, state in service.update.spans(0, history.end + 1) if state)
+def _windows(history: History, service: ServiceHistory, end: Micros) -> list[EntryWindow]:
+    """Return the faults, the commands, the turns of the service's updates, and when its nodes were marked DOWN."""
+    states = ((at, UPDATE_LABELS.get(state)) for at, _, state in service.update.spans(0, end + 1) if state)
     turns = [EntryWindow(at, None, "moment", label) for at, label in states if label]
-    return [*(window for window in entry_windows(history, history.end) if window.kind != "steady"), *turns]
+    own = (task.last.node for task in history.tasks.by_id.values() if task.last.service == service.name)
+    nodes, names = (history.nodes.by_name[name] for name in dict.fromkeys(own) if name), short_names(history)
+    down = ((at, n.name) for n in nodes for at, _, state in n.state.spans(0, end) if state is NodeState.DOWN)
+    for marks in group_by(sorted(down), lambda mark: mark[0] * 20 // end).values():
+        label = f"marked DOWN: {list_nodes([*dict.fromkeys(name for _, name in marks)], names)}"
+        turns.append(EntryWindow(marks[0][0], None, "moment", label))
+    return [*(window for window in entry_windows(history, end) if window.kind != "steady"), *turns]
 
 
-def _default_end(history: History, service: ServiceHistory, windows: list[EntryWindow], start: Time | None) -> Micros:
+def _default_end(history: History, service: ServiceHistory, start: Time | None) -> Micros:
     changes = [service.running.times[-1], service.listed.times[-1], history.nodes.leader.times[-1]]
+    windows = _windows(history, service, history.end)
     changes += (at for window in windows for at in (window.start, window.until or 0) if at < history.end)
     has_ended_well = service.running.now == service.listed.now == service.desired.now
     return min(history.end, round(max(changes) * 1.25)) if has_ended_well and start is None else history.end
@@ -108,16 +121,12 @@ def _fold(lanes: list[Lane], shown: Period, room: int) -> tuple[list[Lane], list
     active = sorted((lane for lane in lanes if lane.interest(shown)), key=lambda lane: -lane.interest(shown))
     room -= bool(quiet)
     room -= sum(len(lane.rows) for lane in active) > room
-    kept = {
-        lane.name
-        for lane, rows in zip(active, accumulate(len(lane.rows) for lane in active), strict=True)
-        if rows <= room
-    }
+    totals = accumulate(len(lane.rows) for lane in active)
+    kept = {lane.name for lane, total in zip(active, totals, strict=True) if total <= room}
     others = [lane.name for lane in active if lane.name not in kept]
-    lines = {"one container each, without a change": quiet, "further changes, for which there is no room": others}
-    return [lane for lane in lanes if lane.name in kept], [
-        f"{join_and(own, 4)}: {text}" for text, own in lines.items() if own
-    ]
+    folded = {"one container each, without a change": quiet, "these change too, and are not drawn": others}
+    lines = [f"{join_and(names, 4)}: {text}" for text, names in folded.items() if names]
+    return [lane for lane in lanes if lane.name in kept], lines
 
 
 def _draw_leaders(axes: Axes, history: History) -> None:
@@ -132,7 +141,7 @@ def _draw_leaders(axes: Axes, history: History) -> None:
     for period, name in led:
         writer.write(0.5, [f"{names[name]} leads", names[name]], [period])
     for period in subtract_periods([shown], [period for period, _ in led]):
-        writer.write(0.5, ["no leader", "none"], [period])
+        writer.write(0.5, ["no leader with a majority", "no leader", "none"], [period])
 
 
 def _draw_counts(axes: Axes, service: ServiceHistory) -> None:
@@ -142,12 +151,15 @@ def _draw_counts(axes: Axes, service: ServiceHistory) -> None:
     x = [at / 1e6 for since, until, _ in spans for at in (since, until)]
     running, believed, desired = zip(*(counts for _, _, counts in spans for _ in range(2)), strict=True)
     axes.fill_between(x, running, believed, color=WRONG_KEY.color, linewidth=0)
-    axes.plot(x, running, color=GREEN, linewidth=2.8, label=RUNNING_KEY.label)
+    axes.plot(x, running, color=RUNNING_KEY.color, linewidth=4, label=RUNNING_KEY.label)
     axes.plot(x, believed, color=BELIEF, linewidth=1.1, label=BELIEVED_KEY.label)
     axes.plot(x, desired, color=BLACK, linewidth=0.8, linestyle=DESIRED_KEY.line, label=DESIRED_KEY.label)
     peak = max(1, *running, *believed, *desired)
     axes.set_ylim(-0.05 * peak, 1.1 * peak)
-    axes.yaxis.set_major_locator(MaxNLocator(6, integer=True, steps=[1, 2, 5, 10]))
+    ticks: list[int] = []
+    for count in dict.fromkeys([0, *desired[::-1], peak, min(running), *running[::-1]]):
+        ticks += [count] if all(abs(count - other) > peak / 7.5 for other in ticks) else []
+    axes.set_yticks(ticks)
     axes.tick_params(axis="y", labelsize=SMALL, length=2)
     style.draw_header(axes, "Counts", [DESIRED_KEY, BELIEVED_KEY._replace(line="-"), RUNNING_KEY, WRONG_KEY])
 
@@ -235,23 +247,34 @@ class _LaneDrawing:
 
     def _label(self, life: Life, y: float, lane: Lane, bars: list[Period]) -> None:
         """Name the task's version and node in its bar or else beside it, and add its marks."""
-        version, node = self.versions[life.last.template].label, self.names.get(life.last.node, life.last.node)
+        version, node = self.versions[life.last.template].label, self.names.get(life.node, life.node)
         end = life.container[-1].until if life.container else life.wait.until
         beside = [Period(end, next((bar.since for bar in bars if bar.since >= end), self.shown.until))]
         if life.container:
-            names = [f"{version} on {node}", f":{version.rpartition(':')[2]} {node}", node]
-            if not self.writer.write(y, names, life.container, color=INK):
-                self.writer.write(y, names, beside, color=INK)
+            names = [f"{version} on {node}", f"{version.rpartition(':')[2]} on {node}", node]
+            names = [f"task {life.last.generation}: {names[0]}"] * (life.last.generation > 1) + names
+            inside = [*subtract_periods(life.container, lane.copies), *life.container]  # no edge should cross it
+            before = [Period(max(life.wait.since, life.wait.until - self.shown.length // 16), life.wait.until)]
+            if not any(self.writer.write(y, names, places, color=INK) for places in (inside, beside)):
+                self.writer.write(y, [f"{node} →"], before, color=INK, bbox=BACKING)
+        if life.exit:
+            self.axes.plot([end / 1e6], [y], "X", color=VERMILLION, markersize=4, markeredgewidth=0, zorder=4)
+            self.writer.write(y, [life.exit], beside, color=NOTE_COLOR, bbox=BACKING)
         for period in life.dead_but_counted:
-            text = f"dead, but believed to run for {format_length(period.length)}"
-            self._mark(y, lane, [text, "dead, but believed to run", "dead"], beside)
+            text = f"dead, but counted on for {format_length(period.length)}"
+            self._mark(y, lane, [text, "dead, but counted on", "dead"], beside)
         for period in (period for period in lane.copies if period.until == end):
             self._mark(y, lane, [f"two copies for {format_length(period.length)}", "two copies"], [*beside, period])
-        places = [
-            Period(life.wait.since + self.shown.length // 200, (life.wait if life.container else beside[0]).until)
-        ]
+        free_until = life.wait.until if life.container else beside[0].until
+        places = [Period(life.wait.since + self.shown.length // 200, free_until)]
         if life.problem:
-            self._mark(y, lane, [life.problem, life.problem.partition(":")[0]], places, bbox=BACKING)
+            self._mark(
+                y,
+                lane,
+                [life.problem, *(life.problem.partition(sign)[0] for sign in (" (", ":"))],
+                places,
+                bbox=BACKING,
+            )
         elif life.why_waiting:
             self.writer.write(y, [life.why_waiting], places, color=SOFT, bbox=BACKING)
 

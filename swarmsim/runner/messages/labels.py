@@ -117,9 +117,11 @@ def route_news(container: str, is_reachable: bool) -> str:
 
 
 def fault_label(fault: ev.FaultStarted) -> str:
+    others = [peer for peer in fault.peers if peer not in fault.nodes]
     if fault.kind != "partition":
-        return f"{fault.kind.replace('_', ' ')} {fault.detail}".strip()
-    peers = join_and([peer for peer in fault.peers if peer not in fault.nodes]) or "the others"
+        link = {"in": "from", "out": "to"}.get(fault.direction, "with") + f" {join_and(others, 3)}" if others else ""
+        return " ".join(filter(None, (fault.kind.replace("_", " "), fault.detail, link)))
+    peers = join_and(others) or "the others"
     return {"in": "cannot hear", "out": "cannot send to"}.get(fault.direction, "cut off from") + f" {peers}"
 
 

@@ -178,10 +178,11 @@ class RaftLog(MessageLog):
 
     def _on_elected(self, at: Micros, event: ev.BecameLeader) -> Note:
         self._candidates.pop(event.node, None)
-        tally = ""
-        if old := self._states.get(event.node):
-            tally = _tally(old.conf, [id for id, is_granted in old.votes.items() if is_granted], "votes")
-        return Note(at, event.node, f"leader, term {event.term}{tally}", "good")
+        return Note(at, event.node, f"leader, term {event.term}{self._votes(event.node, has_won=True)}", "good")
+
+    def _votes(self, node: str, has_won: bool) -> str:
+        old = self._states.get(node)
+        return _tally(old.conf, [id for id, is_for in old.votes.items() if is_for], "votes", has_won) if old else ""
 
     def _on_follower(self, at: Micros, event: ev.BecameFollower) -> Note | None:
         """Note a new role or term. The answer to a candidate has the voter's new term, so it needs no note."""
@@ -195,7 +196,9 @@ class RaftLog(MessageLog):
 
     def _on_campaign(self, at: Micros, event: ev.BecameCandidate | ev.BecamePreCandidate) -> None:
         if term := self._candidates.get(event.node):
-            self._add(Note(at, event.node, f"no majority in term {term}", "bad"))
+            self._add(
+                Note(at, event.node, f"no majority in term {term}{self._votes(event.node, has_won=False)}", "bad")
+            )
         self._candidates[event.node] = event.term if type(event) is ev.BecameCandidate else 0
 
     def _add_note(self, note: Note, event: Any) -> None:
@@ -229,13 +232,13 @@ def _confirmations(state: _State, index: int) -> str:
     return _tally(state.conf, copies, "confirmed") if state.is_leader else ""
 
 
-def _tally(conf: raft.ConfState, supporters: Collection[int], word: str) -> str:
-    """Return a text such as `: 2 of 3 votes`, or "" if the supporters are no majority of this configuration."""
+def _tally(conf: raft.ConfState, supporters: Collection[int], word: str, is_majority: bool = True) -> str:
+    """Return a text such as `: 2 of 3 votes`, or "" if it would contradict `is_majority` in this configuration."""
     halves = {"": conf.voters}
     if conf.voters_outgoing:
         halves = {" old": conf.voters_outgoing, " new": conf.voters}
     counts = {name: sum(id in supporters for id in voters) for name, voters in halves.items()}
-    if any(2 * counts[name] <= len(voters) for name, voters in halves.items()):
+    if all(2 * counts[name] > len(voters) for name, voters in halves.items()) != is_majority:
         return ""
     return f": {' and '.join(f'{counts[name]} of {len(voters)}{name}' for name, voters in halves.items())} {word}"
 

@@ -18,7 +18,7 @@ from swarmsim import SwarmsimError, plots
 from swarmsim.analysis.history.log_states import LogEntry, LogState
 from swarmsim.analysis.plots import style
 from swarmsim.analysis.plots.log_columns import LogRow, fold
-from swarmsim.analysis.plots.logs import TERM_COLORS
+from swarmsim.analysis.plots.logs import CUT_OFF, TERM_COLORS
 from swarmsim.swarm.manager.raft_node.storage import LogRefused, RaftStorage
 from swarmsim.swarm.raft.messages import Entry, EntryType
 from swarmsim.trace import events
@@ -361,3 +361,13 @@ def test_the_usual_figure_shows_the_logs_before_their_repair_and_at_the_end() ->
 
 def test_logs_that_never_differed_for_long_are_drawn_only_at_the_end() -> None:
     assert len(read_boxes(plots.logs(run(cluster=TEXTBOOK, timeline=proposals(3), duration="8s")))) == 1
+
+
+@pytest.mark.parametrize(("at", "rows"), [("0.5s", 0), ("1.5s", 2), ("3s", 0)])
+def test_the_servers_that_a_partition_cuts_off_are_shaded(at: str, rows: int) -> None:
+    partition = {"at": "1s", "partition": ["m1", "m2"], "for": "1s"}
+    result = swarmsim.run(swarmsim.Scenario(cluster=TEXTBOOK | {"managers": 5}, timeline=[partition], duration="4s"))
+
+    (axes,) = plots.logs(result, at=[at]).axes
+
+    assert sum(each.get_label() == CUT_OFF for each in axes.get_children()) == rows

@@ -18,6 +18,7 @@ from swarmsim.analysis.plots.sequence_rows import MAX_ROWS, Arrow, Diagram, Note
 from swarmsim.analysis.web.recording import Recording
 from swarmsim.errors import SwarmsimError
 from swarmsim.runner.messages.choice import diagram_of
+from swarmsim.runner.messages.labels import fault_label
 from swarmsim.runner.messages.log import MARGIN, MAX_ITEMS
 from swarmsim.runner.messages.raft_log import RaftLog
 from swarmsim.runner.messages.rows import observe
@@ -325,7 +326,7 @@ def test_a_message_that_is_on_its_way_is_on_both_pages() -> None:
             SPLIT_VOTE,
             "raft",
             None,
-            ["no majority in term 3", "candidate, term 4: own vote", "leader, term 4: 2 of 3 votes"],
+            ["no majority in term 3: 1 of 3 votes", "candidate, term 4: own vote", "leader, term 4: 2 of 3 votes"],
         ),
         (SNAPSHOT, "raft", 180_000, ["InstallSnapshot, up to 8", "installs snapshot up to 8", "stored 8"]),
         (INDIRECT, "gossip", None, ["ping", "ping-req: try w1", "ping for w2", "ack from w1", "does not suspect w1"]),
@@ -443,3 +444,13 @@ def test_a_request_that_is_refused_for_its_log_shows_its_last_entry(tmp_path: Pa
     request = next(row for row in diagram_of(result, "raft", 0, 100_000).rows if isinstance(row, Arrow))
 
     assert re.findall(r"\d+", request.label) == ["3", "1", "1"]
+
+
+@pytest.mark.parametrize(
+    ("peers", "label"), [({"peers": "w2"}, "loss 100% with w2"), ({}, "loss 100% with m1, w2 and w3")]
+)
+def test_a_fault_on_one_link_names_its_peer(peers: dict[str, str], label: str) -> None:
+    loss = {"at": "10s", "loss": "w1", "share": "100%", "for": "30s", **peers}
+    result = swarmsim.run(swarmsim.Scenario(cluster={"managers": 1, "workers": 3}, timeline=[loss]))
+
+    assert [fault_label(each.event) for each in result.trace.of(ev.FaultStarted)] == [label]
