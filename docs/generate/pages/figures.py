@@ -16,8 +16,8 @@ TASKS = """\
 [`--tasks`](../running.md#draw-a-services-tasks) has the faults, the commands and the leader at the top. Below, a dot
 marks the creation of a task, and a bar the life of its container, coloured by version. A replacement is numbered, as
 in `task 2`. The line under a bar is solid while the managers count on the task. It is dotted once they want it stopped,
-but have not heard that it has. A wait is named after its problem, or else its longest part. A mark that does not fit is
-repeated below the axis."""
+but have not heard that it has. A stroke in a wait shows from when the node may start the task. A mark that does not fit
+is repeated below the axis."""
 
 MESSAGES = """\
 ## Messages

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from swarmsim.api.grouping import group_by
 from swarmsim.api.states import TaskState
 from swarmsim.api.values import Micros
-from swarmsim.text import format_length, natural_key
+from swarmsim.text import natural_key
 from swarmsim.trace.events import ContainerExited, ContainerStarted, TaskChanged
 from ..history import History
 from ..history.paths import overlaps
@@ -25,11 +25,12 @@ class Life(NamedTuple):
     node: str
     exit: str  # how its container ended, unless an agent stopped it or its host crashed
     wait: Period  # from its creation until its container starts, or it is given up
+    released: Micros  # within its wait: from then on, its node may start it
     container: list[Period]
     counted: list[Period]  # it is RUNNING in the store, and should be
     given_up: list[Period]  # it is RUNNING in the store, but should not be
     problem: str  # Docker's own reason why it does not start
-    why_waiting: str
+    why_held: str
 
     @property
     def until(self) -> Micros:
@@ -111,20 +112,24 @@ def _lives(history: History, task: TaskHistory, containers: dict[str, Container]
     container = [own.period] if own else []
     wanted = stored(lambda e: should_run(e) and e.now < TaskState.RUNNING)
     ends_wait = container[0].since if container else wanted[-1].until if wanted else task.created_at
+    startable = stored(lambda e: e.now >= TaskState.ASSIGNED and e.desired is TaskState.RUNNING)
     yield Life(
         task.last,
         task.last.node,
         own.exit if own else "",
         Period(task.created_at, max(task.created_at, ends_wait)),
+        min(startable[0].since, ends_wait) if startable else ends_wait,
         container,
         stored(lambda e: e.now is TaskState.RUNNING and should_run(e)),
         stored(lambda e: e.now is TaskState.RUNNING and not should_run(e)),
         _problem(history, task, ends_wait),
-        _why_waiting(history, task, ends_wait),
+        _why_held(history, task, ends_wait),
     )
     for node, (period, text) in containers.items():
         if node != task.last.node:
-            yield Life(task.last, node, text, Period(period.since, period.since), [period], [], [], "", "")
+            yield Life(
+                task.last, node, text, Period(period.since, period.since), period.since, [period], [], [], "", ""
+            )
 
 
 def _periods_in_store(task: TaskHistory, holds: Callable[[TaskChanged], bool], end: Micros) -> Iterator[Period]:
@@ -140,11 +145,9 @@ def _problem(history: History, task: TaskHistory, until: Micros) -> str:
     return f"new: {unallocated}" if unallocated else ""
 
 
-def _why_waiting(history: History, task: TaskHistory, until: Micros) -> str:
-    """Name the state in which the task has spent most of its wait."""
+def _why_held(history: History, task: TaskHistory, until: Micros) -> str:
     held = sum(period.length for period in _periods_in_store(task, lambda e: e.desired is TaskState.READY, until))
     restart = history.tasks.restarts.get(task.last.task)
-    if 2 * held < until - task.created_at:
-        is_starting = any(write.at <= until and write.event.now > TaskState.ASSIGNED for write in task.events)
-        return "starting" if is_starting else ""
-    return "restart delay" if restart and held <= restart.delay + NOTABLE else f"held back for {format_length(held)}"
+    if restart and 0 < held <= restart.delay + NOTABLE:
+        return "restart delay"
+    return "held back" if held else ""

@@ -12,7 +12,7 @@ from swarmsim.api.grouping import group_by
 from swarmsim.api.states import NodeState
 from swarmsim.api.values import Micros
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import format_length, join_and, suggest
+from swarmsim.text import format_length, format_seconds, join_and, suggest
 from ..history import History, TraceSource, read
 from ..history.services import ServiceHistory
 from ..history.step_function import Period, clip_periods, joint_spans, subtract_periods
@@ -27,7 +27,7 @@ from .time_axis import Time, axis_period, draw_time_axis, plot_period
 
 #: In inches. The slide has the width of the usual figure, so that it can share its panels, and a higher resolution.
 HEIGHT, LEFT, AXIS_WIDTH, DPI = style.WIDTH * 9 / 16, 0.75, style.WIDTH - 0.95, 240
-BAND_HEIGHT, COUNTS_HEIGHT, HEADER_HEIGHT, FOOTER_HEIGHT, MIN_ROW, MAX_ROW = 0.17, 0.75, 0.27, 0.5, 0.15, 0.34
+BAND_HEIGHT, COUNTS_HEIGHT, HEADER_HEIGHT, FOOTER_HEIGHT, MIN_ROW, MAX_ROW = 0.17, 0.75, 0.27, 0.54, 0.15, 0.34
 BELIEF, NOTE_COLOR = BELIEVED_KEY.color, "#B84A00"
 BACKING = {"facecolor": "white", "edgecolor": "none", "pad": 0.3}
 VERSION_FILLS = ("#A8DCC8", "#A9CFF0", "#F3E79B", "#E9C3DA")
@@ -99,8 +99,9 @@ def _windows(history: History, service: ServiceHistory, end: Micros) -> list[Ent
     own = (task.last.node for task in history.tasks.by_id.values() if task.last.service == service.name)
     nodes, names = (history.nodes.by_name[name] for name in dict.fromkeys(own) if name), short_names(history)
     down = ((at, n.name) for n in nodes for at, _, state in n.state.spans(0, end) if state is NodeState.DOWN)
-    for marks in group_by(sorted(down), lambda mark: mark[0] * 20 // end).values():
+    for marks in group_by(sorted(down), lambda mark: mark[0] * 8 // end).values():
         label = f"marked DOWN: {list_nodes([*dict.fromkeys(name for _, name in marks)], names)}"
+        label += f", by {format_seconds(marks[-1][0])}" if len(marks) > 1 else ""
         turns.append(EntryWindow(marks[0][0], None, "moment", label))
     return [*(window for window in entry_windows(history, end) if window.kind != "steady"), *turns]
 
@@ -265,18 +266,19 @@ class _LaneDrawing:
             self._mark(y, lane, [text, "dead, but counted on", "dead"], beside)
         for period in (period for period in lane.copies if period.until == end):
             self._mark(y, lane, [f"two copies for {format_length(period.length)}", "two copies"], [*beside, period])
-        free_until = life.wait.until if life.container else beside[0].until
-        places = [Period(life.wait.since + self.shown.length // 200, free_until)]
+        self._label_wait(life, y, lane, life.released if life.container else beside[0].until)
+
+    def _label_wait(self, life: Life, y: float, lane: Lane, free_until: Micros) -> None:
+        gap = self.shown.length // 200
+        places = [Period(life.wait.since + gap, free_until)]
         if life.problem:
-            self._mark(
-                y,
-                lane,
-                [life.problem, *(life.problem.partition(sign)[0] for sign in (" (", ":"))],
-                places,
-                bbox=BACKING,
-            )
-        elif life.why_waiting:
-            self.writer.write(y, [life.why_waiting], places, color=SOFT, bbox=BACKING)
+            texts = [life.problem, *(life.problem.partition(sign)[0] for sign in (" (", ":"))]
+            self._mark(y, lane, texts, places, bbox=BACKING)
+        elif life.why_held:
+            self.writer.write(y, [life.why_held], [Period(places[0].since, life.released)], color=SOFT, bbox=BACKING)
+        if life.released < life.wait.until:
+            self.axes.plot([life.released / 1e6], [y], "|", color=SOFT, markersize=5, zorder=4)
+            self.writer.write(y, ["starting"], [Period(life.released + gap, life.wait.until)], color=SOFT, bbox=BACKING)
 
     def _mark(self, y: float, lane: Lane, texts: list[str], places: list[Period], **props: Any) -> None:
         written = self.writer.write(y, texts, places, color=NOTE_COLOR, weight="bold", zorder=4, **props)
