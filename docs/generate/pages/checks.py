@@ -61,7 +61,7 @@ HARM_RULES = """\
 ## Rules for harm
 
 - `convergence: waived` accepts all [harm](../checks.md#harm) except harm to data, and `checks: invariants` accepts
-  all.
+  all. With `services: [web]` and `{violates: applications}`, the program in `web` may also fail, but does not have to.
 - A count accepts harm only if it covers the end of the run, has no `nodes` or `per`, and is more than an upper limit
   such as `..1`.
 - `x-sim.accept` counts if it is in the service's spec when the harm begins, or in a later one. Docker's client drops

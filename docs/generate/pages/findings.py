@@ -160,7 +160,8 @@ def page() -> Iterator[str]:
     yield (
         "`survive` tries these one at a time, and those with a `NODE` on a sample of the nodes: about "
         f"{MAX_SAMPLED_NODES} for `off` and `gone`, and a few for the others. You can repeat `--failure` to choose "
-        "cases, and `--failure gone` tries every node."
+        "cases, and `--failure gone` tries every node. If a service `needs` another, each bad release breaks one "
+        "service."
     )
     yield "The basic cases decide the exit code:"
     yield _cases([kind for kind in KINDS if kind.affects_exit_code])

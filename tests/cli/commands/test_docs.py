@@ -53,6 +53,8 @@ def test_the_figures_that_the_readme_repeats_are_current() -> None:
     share = re.findall(r"\| all durations \| \d+ of \d+ \((\d+%)\)", agreement)[0]
 
     assert re.findall(r"real Docker,\s+(\d+%)", readme) == [share]
+    for times, words in (("assumed", "agree if"), ("measured", "if you")):
+        assert re.findall(rf"(\d+%) {words}", readme) == re.findall(rf"\| {times}.*?\((\d+%)\)", agreement)[:1]
     assert re.findall(r"Python ([\d.]+) or newer", readme) == re.findall(r'requires-python = ">=(.*)"', project)
 
 
