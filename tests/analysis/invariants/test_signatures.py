@@ -38,6 +38,7 @@ COMPUTED_VARIANTS = {
     "monitors/commands.py": {"path[0]"},
     "monitors/containers.py": {"task.state.name"},
     "runner/comparison.py": {"measure", "variant"},
+    "scripts/safety_rules.py": {"loss.key", "variant"},  # one of `PROTECTIVE_KEYS`
     "scripts/command_verdict.py": {"kind"},
     "scripts/damage.py": {"kind"},
     "survive/runs.py": {"str(problem.cause)"},
