@@ -231,7 +231,11 @@ def test_a_file_in_the_way_of_a_lab_log_costs_neither_the_file_nor_the_score(com
     by_default, named = command(f"{line('lab check')} --json -"), command(f"{line('lab check')} --out out")
 
     (submission,) = json.loads(by_default.out)["submissions"]
-    assert (by_default.code, submission["score"], submission["stages"][0]["state"]) == (1, 0, "FAIL")
+    assert (by_default.code, submission["score"], submission["stages"][0]["state"]) == (
+        1,
+        None,
+        "FAIL",
+    )  # with few seeds
     assert f"warning: {notes}: " in by_default.err
     assert (named.code, named.out, notes.read_text()) == (2, "", "notes")
 

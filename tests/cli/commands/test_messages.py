@@ -276,9 +276,9 @@ def test_the_command_that_repeats_a_piped_run_asks_for_the_same_input(command: C
 def test_the_tables_of_survive_say_that_their_times_are_the_longest(command: Command) -> None:
     out = command("survive app.yml --nodes hosts --failure gone --seeds 1 -j1 --all --markdown r.md").out
 
-    assert "Longest time down (no replica serves) or degraded" in out
+    assert "Longest own time down (no replica serves) or degraded" in out
     assert "Time until all services have recovered, as the median and the worst" in out
-    assert "Longest time down or degraded" in Path("r.md").read_text()
+    assert "Longest own time down or degraded" in Path("r.md").read_text()
 
 
 RAFT = "cluster: {managers: 3, only: raft}\n"

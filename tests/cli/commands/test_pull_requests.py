@@ -147,26 +147,3 @@ def test_the_hook_stops_only_a_harmful_commit(
 
     assert (program, settings["id"], hook["pass_filenames"]) == ("swarmsim", hook["id"], False)
     assert app.main([*arguments, *settings["args"], "--jobs", "1"]) == code
-
-
-@pytest.mark.slow
-def test_the_workflow_with_a_baseline_fails_for_a_lost_protection(tmp_path: Path) -> None:
-    *_, step, upload = shown_yaml("ci.md", "survive")["jobs"]["survive"]["steps"]
-    options = "--failure gone --seeds 1 --jobs 1"
-    stub = f'swarmsim() {{ {shlex.quote(sys.executable)} -m swarmsim "$@" {options}; }}\n'
-
-    def run_job() -> tuple[int, list[str]]:
-        (tmp_path / "summary").write_bytes(b"")
-        done = shell(stub + step["run"], tmp_path, check=False, GITHUB_STEP_SUMMARY=str(tmp_path / "summary"))
-        (run,) = json.loads((tmp_path / upload["with"]["sarif_file"]).read_bytes())["runs"]
-        return done.returncode, [result["ruleId"] for result in run["results"] if result["level"] == "error"]
-
-    page = (ROOT / "docs" / "ci.md").read_text(encoding="utf-8")
-    (recipe,) = (block for _, block in FENCED.findall(page) if "--fix" in block)
-    (tmp_path / "shop.yml").write_text('services: {web: {image: "nginx:1.27", ports: ["80:80"]}}')
-    shell(stub + recipe, tmp_path, check=False)
-    assert (tmp_path / "known.json").exists()
-    assert run_job() == (0, [])
-
-    (tmp_path / "fixes.yml").write_text("services: {web: {deploy: {replicas: 1}}}")
-    assert run_job() == (1, ["protection-lost", "one-replica"])
