@@ -56,7 +56,8 @@ def survive(text: str, variables: str, managers: str, workers: str, progress: Ca
             if not is_stack(STACK):
                 raise SwarmsimError("This is not a stack file. Paste a Compose file with a `services:` section.")
             spec = RunSpec(STACK).adding(**sizes, env=env, stand_in=True)
-            examination = Examination(spec, spec, Surveyor([1], Policy(), default_cases, progress, jobs=1))
+            surveyor = Surveyor([1], Policy(), default_cases, lambda done, total, phase: progress(done, total), jobs=1)
+            examination = Examination(spec, spec, surveyor)
             report = examination.survey(spec.load())
             fold(report)
             examination.find_remedies(report, everything=True)
