@@ -14,12 +14,12 @@ from swarmsim.scenario.faults.base import Fault, has_effect
 from swarmsim.scenario.language.cluster_schema import CSI, HostConfig
 from swarmsim.scenario.language.network_and_raft import timer_ticks
 from swarmsim.scenario.language.properties import Need
-from swarmsim.scenario.language.selectors import candidates
 from swarmsim.scenario.loader import Scenario
 from swarmsim.swarm.gossip.config import GossipConfig
+from swarmsim.swarm.manager.key_manager import ROTATION_INTERVAL
 from swarmsim.trace.application import PathStep
-from swarmsim.trace.disturbs import Effect
-from swarmsim.trace.routes import MAX_GOSSIPED_PORTS, MAX_WAIT
+from swarmsim.trace.disturbs import Disturbs, Effect
+from swarmsim.trace.routes import MAX_GOSSIPED_PORTS
 from swarmsim.world.cluster import ENGINE_START_TIME, FSYNC_TIME, ClusterDescription, HostSpec
 from swarmsim.world.sim.links import Normal
 
@@ -137,44 +137,40 @@ def may_lose_routes(scenario: Scenario) -> bool:
     return False
 
 
-def may_end_without_routes(scenario: Scenario, history: History) -> bool:
-    """Return False if gossip, which the run has skipped, cannot have left a service unreachable at the end.
+def expects_missing_routes(scenario: Scenario) -> bool:
+    """Return True if the file alone shows that gossip may not restore the routes. See `may_end_without_routes`.
 
-    It restores the routes in time once all faults are over, and a restarted worker has them before its tasks run.
+    One run with gossip is faster than a run and its repetition.
+    """
+    if not scenario.services or not may_lose_routes(scenario):
+        return False
+    lasting = (e for e in scenario.timeline if not (e.has_end or e.action.keeps_routes or e.rate))
+    return _may_split_gossip(scenario) or any(not has_effect(e.action, Effect.CRASHES_ENGINE) for e in lasting)
+
+
+def may_end_without_routes(scenario: Scenario, history: History) -> bool:
+    """Return False if gossip, which the run has skipped, would restore every route, however soon the run ends.
+
+    Nodes find each other again through the managers. That fails if a fault other than a crash is not over, or was so
+    long that a node has missed two gossip keys. It can also fail if a manager restarts and cannot reach the others.
     """
     if not may_lose_routes(scenario):
         return False
-    if scenario.without or _loses_routes_without_faults(scenario):
-        return True
-    harmless = {entry.label for entry in scenario.timeline if entry.action.keeps_routes or entry.rate}
-    for action in (action for action in history.entries.actions if action.label not in harmless):
-        if action.effect is Effect.CRASHES_ENGINE:
-            if action.ended_at is None or not any(any(history.nodes.by_name[n].member.values) for n in action.nodes):
-                continue
-        elif action.ended_at is None or action.verb == "change_address":
+    harmless = {entry.label for entry in scenario.timeline if entry.action.keeps_routes or not entry.is_fault}
+    faults = [action for action in history.entries.actions if action.label not in harmless]
+    has_rate = {entry.label for entry in scenario.timeline if entry.rate}
+    for fault in (fault for fault in faults if fault.effect is not Effect.CRASHES_ENGINE):
+        is_open = fault.ended_at is None and fault.label not in has_rate
+        if is_open or fault.effect is Effect.CHANGES_ADDRESS or (fault.ended_at or 0) - fault.at >= ROTATION_INTERVAL:
             return True
-        if scenario.duration is not None and history.end < action.ended_at + MAX_WAIT:
-            return True
-    return False
+    on_managers = (fault for fault in faults if not set(scenario.managers).isdisjoint(fault.nodes))
+    return _may_split_gossip(scenario) or len({fault.effect is Effect.CRASHES_ENGINE for fault in on_managers}) == 2
 
 
-def expects_missing_routes(scenario: Scenario) -> bool:
-    """Predict `may_end_without_routes` from the file. One run with gossip is faster than a run and its repetition."""
-    if not scenario.services or not may_lose_routes(scenario):
-        return False
-    if scenario.without or _loses_routes_without_faults(scenario):
-        return True
-    for entry in (entry for entry in scenario.timeline if not (entry.action.keeps_routes or entry.rate)):
-        if has_effect(entry.action, Effect.CRASHES_ENGINE):
-            nodes = {name for selector in entry.targets.values() for name in candidates(selector)}
-            if not entry.has_end or (nodes and nodes.isdisjoint(scenario.managers)):
-                continue
-        elif not entry.has_end:
-            return True
-        earliest_end = entry.at.low + min(entry.duration_range or [0])
-        if scenario.duration is not None and scenario.duration < earliest_end + MAX_WAIT:
-            return True
-    return False
+def _may_split_gossip(scenario: Scenario) -> bool:
+    """A node rejoins only through the managers that it knew at its start, so a change of members can split gossip."""
+    changes_members = any(not e.is_fault and e.action.disturbs is Disturbs.ENGINE for e in scenario.timeline)
+    return changes_members or bool(scenario.without) or _loses_routes_without_faults(scenario)
 
 
 def _loses_routes_without_faults(scenario: Scenario) -> bool:

@@ -16,10 +16,10 @@ from typing import TYPE_CHECKING, NamedTuple
 from swarmsim.analysis.checks import FAIL, PASS, BoundExpectation, ConvergenceBound, ScenarioBinding
 from swarmsim.analysis.checks.expectations.evaluation import state_of
 from swarmsim.analysis.checks.expectations.recoveries import REACHABLE_WITHIN, deadline_of, recoveries
-from swarmsim.analysis.history import History, View
+from swarmsim.analysis.history import History
 from swarmsim.analysis.history.crash_loops import TimedContainer
 from swarmsim.analysis.history.manager_status import DELAYED_EVENTS, delayed_change
-from swarmsim.analysis.history.missing import shortfall
+from swarmsim.analysis.history.missing import ends_awaiting_gossip
 from swarmsim.analysis.history.step_function import FOREVER
 from swarmsim.api.behaviour import all_dependencies
 from swarmsim.api.values import Micros
@@ -102,11 +102,8 @@ class Overtime:
 
     def _awaits_gossip(self, names: Sequence[str], history: History) -> bool:
         """Return whether one of the services lacks a route that gossip may restore soon."""
-        if history.end > self._bound.last_disturbance + MAX_WAIT:
-            return False
-        shortfalls = filter(None, (shortfall(history, name, history.end, View.REACHABLE) for name in names))
-        obstacles = (group.status.obstacle for missing in shortfalls for group in missing.groups)
-        return any(obstacle is not None and obstacle.awaits_gossip for obstacle in obstacles)
+        is_in_time = history.end <= self._bound.last_disturbance + MAX_WAIT
+        return is_in_time and any(ends_awaiting_gossip(history, name) for name in names)
 
     def _may_need_more(self, scenario: Scenario, converged: bool) -> bool:
         """Return whether an expectation might need more time. This test spares most runs a second `History`."""

@@ -8,6 +8,7 @@ from math import isfinite
 from typing import TYPE_CHECKING, Any
 
 from swarmsim.analysis.checks.warnings import CONDITION, FAULT, MEMORY, SCENARIO, UNTESTED, X_SIM, Unused, unread
+from swarmsim.analysis.history.missing import ends_awaiting_gossip
 from swarmsim.analysis.judging.missed import find_missed, has_removed_a_route
 from swarmsim.analysis.report.memory_limits import overcommitted
 from swarmsim.api.values import Duration, Micros, is_number, plain_value, read_duration
@@ -25,6 +26,7 @@ from .comparison import compare_with_swarmkit
 from .description import may_end_without_routes
 from .gc_tuning import infrequent_gc
 from .invariant_setup import limits_of
+from .route_forecast import forecast_routes
 from .unused_names import unused_names
 from .unused_settings import unused_settings
 
@@ -167,20 +169,23 @@ class Result:
 
     @cached_property
     def history_with_routes(self) -> History:
-        """The history that says which routes are missing at the end. That can take a repetition of the run."""
+        """The history that says which routes gossip will not restore. That can take a repetition of the run."""
         scenario, history = self.scenario, self.history
         if self.runner is None or self.why_ended == ENDED_BY_CALLBACK:
             return history
         if not self.cluster.spec.gossip:
             must_repeat = may_end_without_routes(scenario, history)
-        else:  # the routes of a run with invariants are not forecast
-            is_forecast = self.observer is None or scenario.duration is not None
-            must_repeat = not is_forecast and any(map(history.ends_without_route, history.unreachable))
+        else:  # a run with invariants or a `duration` has no forecast of its own
+            is_forecast = self.observer is None and scenario.duration is None
+            must_repeat = not is_forecast and any(ends_awaiting_gossip(history, name) for name in history.downtime)
         if not must_repeat:
             return history
         components = tuple(kind for kind in scenario.components if not issubclass(kind, Invariant))
         plain = scenario.copy_with(by_invariants=False, compares=False, components=components)
-        return self.runner(plain, self.seed, gossip=True).history
+        repetition = self.runner(plain, self.seed, gossip=True)
+        if scenario.duration is not None:
+            forecast_routes(repetition.cluster)
+        return repetition.history
 
     def _without_entries_from(self, known: dict[Micros, History], at: Micros) -> History | None:
         if at not in known and self.runner is not None and len(known) < MAX_REPETITIONS:

@@ -1,4 +1,4 @@
-"""Finds out when clients reach the tasks again that are still unreachable at the end of a run without `duration`.
+"""Finds out when clients reach the tasks again that are still unreachable at the end of a run.
 
 The end of a run must not depend on gossip unless an expectation does, because runs that skip gossip have the same
 digest. So gossip alone goes on after the end, and only its result is recorded.

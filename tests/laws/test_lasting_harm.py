@@ -179,14 +179,16 @@ def case_with_routes(seed: int) -> Data:
     rng = Random(seed)
     cluster = {"managers": rng.choice([1, 1, 3]), "workers": rng.choice([1, 2])}
     timeline = []
-    for at in rng.sample([10, 18, 40], rng.randint(1, 2)):
+    for at in rng.sample([10, 18, 40], rng.randint(1, 3)):
         node = rng.choice(["m1", "m1", "w1", "w1", "managers", "workers"])
         faults: list[Data] = [{verb: node} for verb in ("crash", "crash", "stop_engine", "freeze", "partition")]
         faults += [{"partition": node, "port": port} for port in (4789, 7946, 7946)] + [{"change_address": "w1"}]
         faults += [{"loss": node, "share": "40%"}, {"delay": node, "by": "2s"}]
+        faults += [{"promote": "w1"}, {"demote": "m1"}]
         length = rng.choice([{}, {"for": "1s"}, {"for": "8s"}, {"for": "25s"}])
         fault = rng.choice(faults)
-        timeline.append({"at": f"{at}s", **fault, **({} if "change_address" in fault else length)})
+        is_instant = not fault.keys().isdisjoint(("change_address", "promote", "demote"))
+        timeline.append({"at": f"{at}s", **fault, **({} if is_instant else length)})
     deploy = rng.choice([{"placement": ON_W1}, {"placement": ON_W1}, {"replicas": 2}, {"mode": "global"}])
     services = {"app": {"image": "app:1", "ports": ["80:80"], "deploy": deploy}}
     end = rng.choice([{}, {"duration": f"{rng.randint(41, 70)}s"}, {"duration": f"{rng.randint(70, 130)}s"}])

@@ -94,10 +94,9 @@ def test_gossip_is_kept_if_the_scenario_depends_on_it(more: dict[str, Any], need
     [
         ({"partition": "w1"}, {}, True),
         ({"partition": "w1", "for": "10s"}, {}, False),
-        ({"partition": "w1", "for": "10s"}, {"duration": "2m"}, True),
-        ({"partition": "w1", "for": "10s"}, {"duration": "6m"}, False),
-        ({"crash": "leader", "for": "10s"}, {"duration": "2m"}, True),
-        ({"crash": "m2", "for": "10s"}, {"duration": "2m"}, True),
+        ({"partition": "w1", "for": "10s"}, {"duration": "2m"}, False),
+        ({"crash": "leader", "for": "10s"}, {"duration": "2m"}, False),
+        ({"demote": "m2"}, {}, True),
         ({"crash": "leader"}, {"duration": "2m"}, False),
         ({"crash": "w1", "for": "10s"}, {"duration": "2m"}, False),
         ({"kill": "web.1"}, {"duration": "2m"}, False),

@@ -276,10 +276,6 @@ class History:
             count.put(at, answering - serving)
         return count
 
-    def ends_without_route(self, service: str) -> bool:
-        seen = self.unreachable[service]
-        return seen.ends_down or (self.downtime[service].recovered and not seen.recovered)
-
     def is_longer_unreachable(self, service: str) -> bool:
         """Return whether the service was unreachable for at least a second longer than it was down."""
         seen, own = self.unreachable[service], self.downtime[service]

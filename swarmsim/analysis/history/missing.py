@@ -103,6 +103,12 @@ def shortfall(history: History, name: str, at: Micros, view: View = View.AVAILAB
     return Shortfall(available, desired, result)
 
 
+def ends_awaiting_gossip(history: History, name: str) -> bool:
+    """Return whether the service ends without a route that gossip may restore."""
+    missing = shortfall(history, name, history.end, View.REACHABLE)
+    return missing is not None and any(g.status.obstacle and g.status.obstacle.awaits_gossip for g in missing.groups)
+
+
 def describe_missing(history: History, name: str, at: Micros, view: View = View.AVAILABLE) -> str:
     """Return a one-line summary of why replicas are missing, such as `2 pending: no suitable node`, or ""."""
     missing = shortfall(history, name, at, view)

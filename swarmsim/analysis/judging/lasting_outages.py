@@ -6,7 +6,7 @@ from swarmsim.api.findings import Cause
 from swarmsim.api.values import format_duration
 from swarmsim.text import capitalize_first, count_of, format_seconds
 from swarmsim.trace.events import ContainerExited, FaultStarted, OutOfMemory
-from swarmsim.trace.routes import MAX_WAIT, VIRTUAL_IP_ADVICE, Obstacle
+from swarmsim.trace.routes import VIRTUAL_IP_ADVICE, Obstacle
 from ..checks import UNKNOWN
 from ..checks.expectations.cause_texts import describe_stalled_leader, shorten_error
 from ..checks.harms import Harm, HarmKind
@@ -148,11 +148,12 @@ def _unreachable(result: FinishedRun, name: str) -> Harm | None:
     if status is None or status.obstacle is None or seen.recovered:
         return None
     since = seen.down_periods[-1].since if seen.ends_down else max(seen.outages[-1].since, status.event.at)
-    doubt = doubt_from_faults(history, [status.event.seq])
-    last_change = max([since, *(action.ended_at or action.at for action in history.entries.actions)])
-    may_return = status.obstacle.awaits_gossip and status.obstacle is not Obstacle.GOSSIP_BLOCKED
-    if may_return and result.scenario.duration is not None and history.end < last_change + MAX_WAIT:
-        doubt = f"{_CUT_OFF} gossip can restore the routes; set a longer `duration`"
+    faults = [status.event.seq]
+    if status.obstacle.awaits_gossip and status.obstacle is not Obstacle.GOSSIP_BLOCKED:
+        if convergence_verdict(result).state is UNKNOWN:
+            return None  # the forecast lacks the nodes that have yet to start their gossip
+        faults += [action.seq for action in history.entries.actions]
+    doubt = doubt_from_faults(history, faults)
     if doubt and (result.scenario.has_rates or not seen.ends_down):
         return None
     fact = f"{name} is {'' if seen.ends_down else 'partly '}unreachable from {format_seconds(since)} to the end"

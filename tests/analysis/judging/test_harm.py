@@ -176,16 +176,40 @@ def test_a_duration_that_cuts_off_the_first_crash_decides_nothing(run_time: str,
 
 
 @pytest.mark.parametrize("gossip", [True, False])
-@pytest.mark.parametrize(
-    ("keys", "state"),
-    [({}, "PASS"), ({"checks": "all"}, "PASS"), ({"duration": "8m"}, "PASS"), ({"duration": "85s"}, "UNKNOWN")],
-)
-def test_routes_that_gossip_restores_are_no_harm_unless_the_run_ends_first(
-    keys: Keys, state: str, gossip: bool
-) -> None:
+@pytest.mark.parametrize("keys", [{}, {"checks": "all"}, {"duration": "8m"}, {"duration": "85s"}])
+def test_routes_that_gossip_restores_are_no_harm_however_soon_the_run_ends(keys: Keys, gossip: bool) -> None:
     scenario = swarmsim.Scenario(**keys_of({"web": WEB}, {"at": "10s", "crash": "nodes", "for": "15s"}, **keys))
 
-    assert runner.run(scenario, gossip=gossip).state == state
+    result = runner.run(scenario, gossip=gossip)
+
+    assert result.passed
+    if gossip and keys == {"duration": "85s"}:
+        assert not result.history.unreachable["web"].recovered
+
+
+MANAGERS_CHANGE = [
+    {"at": "10s", "demote": "m2"},
+    {"at": "15s", "demote": "m3"},
+    {"at": "20s", "stop_engine": "m1", "for": "5s"},
+]
+
+
+@pytest.mark.parametrize("gossip", [True, False])
+@pytest.mark.parametrize(
+    ("timeline", "keys"),
+    [
+        (MANAGERS_CHANGE, {}),
+        (MANAGERS_CHANGE, {"duration": "90s"}),
+        pytest.param([{"at": "10s", "partition": "m3", "port": 2377, "for": "25h"}], {}, marks=pytest.mark.slow),
+    ],
+)
+def test_routes_that_stay_lost_after_the_faults_have_ended_are_harm(
+    timeline: list[Keys], keys: Keys, gossip: bool
+) -> None:
+    services = {"web": {"image": "web:1", "ports": ["80:80"], "deploy": {"mode": "global"}}}
+    scenario = swarmsim.Scenario(cluster={"managers": 3, "workers": 0}, services=services, timeline=timeline, **keys)
+
+    assert harm_of(runner.run(scenario, gossip=gossip)) == [("unreachable", "web")]
 
 
 @pytest.mark.parametrize(
