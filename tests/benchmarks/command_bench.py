@@ -14,6 +14,8 @@ from tests.benchmarks.measuring import Table, process_seconds, table
 SIZES = (3, 30)
 NODES = "--managers 3 --workers 3"
 PLAN = f"--from stack.yml --stack stack {NODES} -j1"
+COMMIT = f"{PLAN} --fail-on all"
+SITUATIONS = "stack.yml --seeds 1..1 -j1"
 SURVIVE = f"{NODES} --failure gone:w1 --seed 1 -j1"
 POINT = "stack.yml -j1 --crash-points --max-points 1"
 UPDATE = "docker service update --quiet --image s0:2 stack_s0"
@@ -33,8 +35,11 @@ class Case(NamedTuple):
 
 CASES = (
     Case("plan", "services", f"good-update.yml {PLAN}", f"bad-update.yml {PLAN}"),
+    Case("plan", "services", f"good-update.yml {COMMIT}", f"bad-checks.yml {COMMIT}", variant=" --fail-on all"),
     Case("survive", "services", f"stack.yml {SURVIVE}", f"bad-volumes.yml {SURVIVE}"),
     Case("run", "services", "good.yaml", "bad.yaml"),
+    Case("run", "services", "good.yaml --tasks s0", "bad.yaml --tasks s0", variant=" --tasks"),
+    Case("run", "services", "good-calls.yaml -q", "bad-calls.yaml -q", variant=" -q` with `needs"),
     Case("swarmsim.run", "services", "good.yaml", "bad.yaml"),
     Case("test", "services", "good.yaml --seeds 1..2 -j1", "bad.yaml --seeds 1..2 -j1"),
     Case("test", "services", f"{POINT} -- {UPDATE}", f"{POINT} --missing s0:2 -- sh bad.sh", variant=" --crash-points"),
@@ -47,6 +52,7 @@ CASES = (
     Case("replay", "services", "trace.jsonl"),
     Case("serve", "services", f"stack.yml {NODES} -- docker service ls"),
     Case("explore", "seeds", "--seeds 1..{size} -j1", "--seeds 1..{size} -j1 --without max-attempts"),
+    Case("explore", "services", None, f"{SITUATIONS} -- {UPDATE}", variant=" -- PROGRAM"),
     Case("shrink", "services", "bad.yaml"),
     Case("learn", "steps", "good-lesson.yaml --check", "bad-lesson.yaml --check"),
     Case("experiment", "runs", None, "V1 --runs {size} -j1"),  # it needs minutes to pass

@@ -56,7 +56,19 @@ def scenario(services: Services, within: str) -> Json:
         "cluster": CLUSTER,
         "services": services,
         "timeline": [{"at": "40s", "crash": "w1", "for": "40s"}, {"at": "100s", "crash": "leader", "for": "20s"}],
-        "expect": [{"service": name, "restored_within": within} for name in services],
+        "expect": [{"service": name, "restored_within": within, "nothing_happens": True} for name in services],
+    }
+
+
+def calls(services: Services, network: str) -> Json:
+    """Return a scenario in which each service needs the first, which is on this network. The others are on `back`."""
+    first, *others = services
+    callers = {name: services[name] | {"networks": ["back"], "x-sim": {"needs": [first]}} for name in others}
+    return {
+        "cluster": CLUSTER,
+        "networks": {"back": {}, "front": {}},
+        "services": {first: services[first] | {"networks": [network]}, **callers},
+        "timeline": [{"at": "40s", "crash": "w1", "for": "40s"}],
     }
 
 
@@ -82,6 +94,8 @@ def write_inputs(folder: Path, size: int) -> None:
     documents = {
         "good.yaml": scenario(services, "2m"),
         "bad.yaml": scenario(services, "1s"),
+        "good-calls.yaml": calls(services, "back"),
+        "bad-calls.yaml": calls(services, "front"),
         "good-lesson.yaml": lesson(size, "m1"),
         "bad-lesson.yaml": lesson(size, "m2"),
     }
@@ -92,6 +106,7 @@ def write_inputs(folder: Path, size: int) -> None:
         write_stack("stack.yml", services)
         write_stack("good-update.yml", updated)
         write_stack("bad-update.yml", crashing)
+        write_stack("bad-checks.yml", changed(services, healthcheck={"disable": True}))
         write_stack("bad-keys.yml", changed(services, enviroment={}))
         write_stack(
             "bad-volumes.yml",
