@@ -190,7 +190,9 @@ def separate_volumes(result: FinishedRun) -> Iterator[Harm]:
     causes = (Cause.SPLIT_DATA, Cause.EMPTY_VOLUME)
     starts = group_pairs((start.event.service, start) for start in stored.starts)
     for facts in dict.fromkeys(stored.facts(start.event.service, start.seq) for start in stored.starts):
-        for writer in (other for other in facts.neighbours if other.name in starts):
+        for writer in (
+            other for other in facts.neighbours if other.name in starts and not are_rival_stores(facts, other)
+        ):
             nodes = sorted({start.event.node for start in starts[writer.name]})
             apart = next((start for start in starts[facts.name] if start.event.node not in nodes), None)
             if apart is None or (facts.data_sources and facts.name < writer.name):  # tell it for one of two

@@ -433,3 +433,8 @@ def test_a_service_that_traefik_skips_at_the_end_is_harm(
     result = run({"proxy": {"image": image, "networks": ["edge"]}, "web": web}, *timeline, networks={"edge": {}})
 
     assert harm_of(result) == [("broken-call", "web")] * is_harm
+
+
+@pytest.mark.parametrize(("other", "harm"), [(DB, []), (DB | {"image": "backup:1"}, [("split-data", "db")])])
+def test_two_databases_are_not_told_to_share_a_volume(other: Keys, harm: list[tuple[str, str]]) -> None:
+    assert harm_of(run({"a": other | {"x-sim": {"starts_on": "w2"}}, "db": DB})) == harm

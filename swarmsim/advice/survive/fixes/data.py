@@ -14,6 +14,7 @@ from swarmsim.scenario.workload.data_risks import RiskKind, advice, advice_for_r
 from swarmsim.scenario.workload.facts import SAFE_GRACE, ServiceFacts
 from swarmsim.scenario.workload.roles import roles
 from swarmsim.scenario.workload.storage import Worth
+from swarmsim.scenario.workload.writers import are_rival_stores
 from swarmsim.text import join_and
 from ..experiment import FixExperiment
 from .fix import Candidate, as_manual
@@ -51,6 +52,10 @@ def empty_volume(fixer: ServiceFixer) -> Iterator[Candidate]:
     if risk is None and not fixer.current.depends_on_its_node:
         text = f"create {join_and(fixer.current.local_data) or 'it'} on every node"
         yield fixer.advice(f"{text}; if it may be lost, write x-sim: {{accept: empty-volume}}", "volumes")
+        return
+    if any(are_rival_stores(fixer.current, other) for other in fixer.current.neighbours):
+        # On one node, or on shared storage, they would write the same files.
+        yield fixer.advice("give each service a volume of its own, and pin it to the node that has its data", "volumes")
         return
     if fixer.current.seems_to_share_its_data:
         setting = shared_setting(fixer.current)
