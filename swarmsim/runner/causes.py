@@ -35,6 +35,8 @@ if TYPE_CHECKING:
 #: The SimPy events of all repetitions of a run: 25 runs of six nodes for four minutes. `why` may take 40 times as many.
 MAX_EVENTS = 260_000
 MAX_EVENTS_OF_WHY = 40 * MAX_EVENTS
+#: The events that are left for all failures after the first. Many of them need no repetition of their own.
+MAX_FURTHER_EVENTS = MAX_EVENTS // 4
 #: A cause is tested with this many failing seeds, which are the run's own and some of the next `SEEDS_TRIED`.
 SEEDS_WANTED, SEEDS_TRIED = 3, 10
 #: If the verdict passes with one of those seeds, a removal is more likely to help by luck.
@@ -145,7 +147,11 @@ class CauseSearch:
         for key in [key for key in known if key[0] < self.result.seed]:  # a search never needs an earlier seed
             del known[key]
         self._known = known
-        return {name: self.cause_of(name) for name in names}
+        causes = {}
+        for name in names:
+            causes[name] = self.cause_of(name)
+            self.events_left = min(self.events_left, MAX_FURTHER_EVENTS)
+        return causes
 
     def cause_of(self, name: str) -> Cause:
         """Return the cause of the failed verdict with this name."""
@@ -312,6 +318,9 @@ class CauseSearch:
             if short.settled_at(self._failures) < short.ended_at:
                 return short._replace(scenario=short.scenario.copy_with(duration=duration), ended_at=duration)
             self.events_left = events_left  # a vain attempt must not make the search give up sooner
+        runs_to_come = SEEDS_WANTED + 1 - len(self._trials)  # a search needs its seeds, and at least one removal
+        if runs_to_come * self.result.sim_events > 2 * self.events_left:
+            raise TooMuchWork
         return self._judged_run(scenario, seed, change)
 
     def _judged_run(self, scenario: Scenario, seed: int, change: Hashable) -> Trial:

@@ -8,6 +8,7 @@ import os
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
+from swarmsim.analysis.judging.missed import has_removed_a_route
 from swarmsim.components.loader import attribute_errors_to
 from swarmsim.scenario.faults.base import LinkRule
 from swarmsim.scenario.language.resolved import TimelineEntry
@@ -65,8 +66,8 @@ def _with_point_at_its_write(scenario: Scenario, point: TimelineEntry, write: st
 
 def _run_to_end(simulation: Simulation, until: Callable[[Recorded], bool] | None = None) -> Result:
     result = simulation.run_to_end(until)
-    for state in simulation.timeline.states.values():
+    for label, state in simulation.timeline.states.items():
         rule = state.injection.state if state.injection else None
         if isinstance(rule, LinkRule) and rule.may_affect_skipped_gossip and not rule.effect_count:
-            return replace(result, assumes_hit=True)
+            result.assumes_hit |= not has_removed_a_route(label, result.history)
     return result

@@ -297,3 +297,21 @@ def test_sharing_does_not_move_the_limit(runs: int) -> None:
 
     assert sharing.causes_of(result.testable_failures, known) == alone.causes_of(result.testable_failures, {})
     assert sharing.events_left == alone.events_left
+
+
+def test_further_failures_share_a_smaller_limit(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(causes, "MAX_FURTHER_EVENTS", 0)
+    timeline = [{"at": "10s", "crash": "w1"}, {"at": "12s", "name": "cut", "partition": "w2"}]
+    result = failed(timeline, W1_IS_READY, W1_IS_READY | {"at": "61s"}, W1_IS_READY | {"node": "w2"})
+
+    answers = [each.passes_without for each in result.find_causes().values()]
+
+    assert answers == [[["crash"]], [["crash"]], None]
+
+
+def test_a_search_that_cannot_finish_repeats_nothing() -> None:
+    result = failed([{"at": "10s", "crash": "w1"}], W1_IS_READY)
+    search = CauseSearch(result, max_events=result.sim_events)
+
+    assert search.cause_of(result.testable_failures[0]).passes_without is None
+    assert search.events_left == result.sim_events

@@ -120,3 +120,12 @@ def test_gossip_is_kept_for_custom_components() -> None:
     from swarmsim.components import BinPack
 
     assert needs_gossip(swarmsim.Scenario(**FAULTY).using([BinPack]))
+
+
+@pytest.mark.parametrize(("replicas", "has_gossip"), [(6, False), (0, True)])
+def test_a_partition_that_cuts_off_a_task_has_hit_without_gossip(replicas: int, has_gossip: bool) -> None:
+    services = {"web": {"image": "web:1", "deploy": {"replicas": replicas}}}
+    timeline = [{"at": "steady + 1s", "partition": "w1", "for": "10ms"}]
+    scenario = swarmsim.Scenario(cluster={"managers": 3, "workers": 3}, services=services, timeline=timeline)
+
+    assert swarmsim.run(scenario, gossip=False).cluster.spec.gossip is has_gossip

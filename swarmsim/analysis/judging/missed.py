@@ -37,6 +37,7 @@ from ..checks.expectations.recoveries import REACHABLE_WITHIN
 from ..checks.warnings import EXPECTATION, Unused
 from ..history import History
 from ..history.entries import TimelineAction
+from ..history.reasons import Reason
 from ..history.step_function import FOREVER, Period
 from ..history.traffic import service_of
 from ..invariants.result import FinishedRun
@@ -233,7 +234,8 @@ def _ended_before_exit(scenario: Scenario, history: History) -> Iterator[Unused]
 def has_removed_a_route(label: str, history: History) -> bool:
     """Return whether the fault with this label made a task unreachable, which it can do without dropping a packet."""
     statuses = (status for task in history.replicas.tasks.values() for status in task.status.values if status)
-    return any(status.obstacle and getattr(status.event.event, "entry", "") == label for status in statuses)
+    unreachable = (status for status in statuses if status.obstacle or status.reason is Reason.CUT_OFF)
+    return any(getattr(status.event.event, "entry", "") == label for status in unreachable)
 
 
 def _why_untested(e: BoundExpectation, result: FinishedRun) -> str:

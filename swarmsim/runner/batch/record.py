@@ -55,9 +55,10 @@ class RunRecord:
     def of(
         cls, spec: RunSpec, result: Result, *, with_digest: bool = True, with_blocks: bool = False, **extra: Any
     ) -> Self:
-        """Create the record of a finished run. `extra` holds the fields of a subclass."""
-        from swarmsim.analysis.report.uptimes import entry_points_to_json  # `--help` must not import the analysis
+        """Create the record of a finished run. `extra` holds the fields of a subclass.
 
+        `with_digest` also adds the other facts that only JSON reports have.
+        """
         reasons = [verdict_line(verdict) for verdict in result.verdicts if verdict.state != "PASS"]
         fields: dict[str, Any] = {}
         if reasons and with_blocks:
@@ -74,11 +75,13 @@ class RunRecord:
             from swarmsim.analysis.report.page import replay_notes
 
             reasons += replay_notes(result)
-        digest = result.digest if with_digest else ""
-        fields |= {"digest": digest, "judgement": result.judgement, "unused": result.unused}
+        if with_digest:
+            from swarmsim.analysis.report.uptimes import entry_points_to_json  # `--help` must not import the analysis
+
+            entry_points = list(entry_points_to_json(result.history, result.scenario.stack.short_name))
+            fields |= {"digest": result.digest, "downtime": _downtime(result), "entry_points": entry_points}
+        fields |= {"judgement": result.judgement, "unused": result.unused}
         fields["caveats"] = tuple(verdict_line(verdict) for verdict in result.verdicts if verdict.caveat)
-        fields["downtime"] = _downtime(result)
-        fields["entry_points"] = list(entry_points_to_json(result.history, result.scenario.stack.short_name))
         if result.restarts is not None and (own := result.command_verdict) is not None:
             output = [line.removeprefix("| ") for line in own.details]
             fields["controller"] = {"summary": own.seen, "restarts": result.restarts, "last_output": output}
