@@ -81,7 +81,15 @@ def describe_application(result: RunResult, specs: WrittenSpecs) -> Application:
         guessed_needs={name: value for name, value in guessed_needs.items() if value},
         changing_needs={name: sorted(set().union(*sets) - sets[0].intersection(*sets)) for name, sets in needs.items()},
         servers=tuple(name for name, role in roles(first).items() if role.is_server),
+        host_ports=tuple(name for name in services if _has_fixed_clients(result, name)),
     )
+
+
+def _has_fixed_clients(result: RunResult, name: str) -> bool:
+    spec = result.history.services.by_name[name].event
+    if spec is None or spec.mode != "replicated" or spec.ports or not spec.has_host_port:
+        return False
+    return not result.stored_specs.accepts(name, 0, [Cause.PORT_MOVES])
 
 
 def _addresses(

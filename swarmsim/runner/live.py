@@ -165,9 +165,7 @@ class Simulation:
         ended_at, reason = self._run_until_end(self.scenario.duration)
         if self.scenario.has_rates and ended_at == self.timeline.failures_end:
             self.trace.record(FailuresEnded(max(0, self.timeline.repairs_due - ended_at)), ended_at, 0)
-            if reason == "duration" and (end := end_of_recovery(self.timeline)) > ended_at:
-                ended_at, reason = self._run_until_end(end)
-        if self.scenario.has_rounds and not self.scenario.stops_early:
+        if (self.scenario.has_rates or self.scenario.has_rounds) and not self.scenario.stops_early:
             while reason == "duration" and (end := end_of_recovery(self.timeline)) > ended_at:
                 ended_at, reason = self._run_until_end(end)
         scenario = self.scenario.with_drawn(self.timeline.drawn)

@@ -3,8 +3,8 @@
 Each node, and each slot of a service, has its own SimPy process and random stream. Every failure takes two numbers from
 that stream, so the failures of one node depend neither on the other nodes nor on what the swarm does.
 
-A failure that finds no target is left out. A repair that is under way at the scenario's `duration` ends there, and the
-run goes on until the swarm has had time to recover. So the checks judge a repaired swarm, and need no exception.
+A failure that finds no target is left out. A repair that is under way at the scenario's `duration` takes its full time,
+and the run goes on until the swarm has had time to recover. So the checks judge a repaired swarm.
 """
 
 from dataclasses import replace
@@ -84,7 +84,7 @@ class RateRunner:
                 continue  # the slot did not exist yet
             yield timeline.event_at(at, BEGIN_PRIORITY + self._entry.order)
             try:
-                failure = timeline.prepare_now(self._repetition(selector, at, min(repaired_at, end) - at))
+                failure = timeline.prepare_now(self._repetition(selector, at, repaired_at - at))
             except NoMatch as reason:
                 self._misses += 1
                 if self._misses > MAX_CHANCE_MISSES:
@@ -114,7 +114,7 @@ class RateRunner:
 def end_of_recovery(timeline: TimelineRunner) -> Micros:
     """Return when the checks and expectations can judge the recovery from the last drawn failure or round."""
     scenario = timeline.scenario
-    ends = [state.ended_at for state in timeline.states.values() if state.entry.rate and state.ended_at]
+    ends = [timeline.repairs_due] if timeline.repairs_due else []
     ends += [_busy_until(state) for state in timeline.states.values() if state.entry.is_periodic and not state.reason]
     if not ends:
         return 0

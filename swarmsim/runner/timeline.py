@@ -60,7 +60,7 @@ class TimelineRunner(TimelineProgress):
         self.is_restored = False  # the swarm has been brought into the state of the scenario's `now` section
         self.triggers: Triggers | None = None
         self.start_rate: Callable[[TimelineEntry], None] | None = None  # see `rates.py`
-        self.repairs_due: Micros = 0  # when the last drawn failure would end, if `duration` did not end it
+        self.repairs_due: Micros = 0  # when the last drawn failure ends
         self.no_entries_from = FOREVER if scenario.no_entries_from is None else scenario.no_entries_from
         self._hold_counts: dict[str, int] = {}  # shared by all faults; see `Injection.hold_counts`
         self._pause: Pause | None = None  # only for `test --crash-points`, not for an ordinary crash
@@ -370,7 +370,7 @@ class TimelineRunner(TimelineProgress):
 
     @property
     def failures_end(self) -> Micros:
-        """The time by which all drawn failures are repaired. `stop_at` only interrupts them."""
+        """The time from which no failure is drawn. `stop_at` only interrupts them."""
         if self.scenario.stops_early:
             return FOREVER
         return self.scenario.duration or FOREVER

@@ -45,9 +45,9 @@ class SteadyReached(NamedTuple):
 
 
 class FailuresEnded(NamedTuple):
-    """The `duration` is over, and so are all faults with `mtbf`. Uptime ends here. Emitted by runner/live."""
+    """The `duration` is over, so no further fault with `mtbf` begins. Uptime ends here. Emitted by runner/live."""
 
-    saved: Micros  # how much longer the last repair would have taken, or 0 if none was under way
+    saved: Micros  # how much longer the last repair takes, or 0 if none is under way
 
 
 class StateRestored(NamedTuple):

@@ -9,9 +9,12 @@ from typing import Any
 import pytest
 
 import swarmsim
-from swarmsim.analysis.history.step_function import merge_periods, subtract_periods
+from swarmsim.analysis.history import History
+from swarmsim.analysis.history.step_function import Period, merge_periods, subtract_periods
 from swarmsim.analysis.history.uptime import down_periods
+from swarmsim.api.grouping import group_pairs
 from swarmsim.api.messages import ListManagers
+from swarmsim.trace.events import EndpointDropped
 from tests.advice.survive.conftest import skip_fixes
 from tests.support import exceptions, nightly
 from tests.support.command import Command
@@ -51,10 +54,7 @@ def ordinary_case(seed: int, **keys: Any) -> Data:
 
 
 @pytest.mark.parametrize("seed", [48, *CASES])
-def test_a_port_lacks_no_route_while_all_clients_get_every_answer(seed: int, request: pytest.FixtureRequest) -> None:
-    if seed == 29:  # see docs/reference/known-faults.md
-        reason = "a container that is being stopped answers requests, but does not count for uptime"
-        request.applymarker(pytest.mark.xfail(reason=reason, raises=AssertionError, strict=True))
+def test_a_port_lacks_no_route_while_all_clients_get_every_answer(seed: int) -> None:
     case = ordinary_case(seed)
     case["timeline"] += [{"at": "5s", "request": "web", "rate": "10/s", "to": node} for node in MANAGERS + WORKERS]
 
@@ -67,7 +67,17 @@ def test_a_port_lacks_no_route_while_all_clients_get_every_answer(seed: int, req
     client = history.clients[0]  # all of them send at the same instants
     for period in subtract_periods(without_routes, unanswered):
         answered = client.sent_before(period.until) - client.sent_before(period.since)
-        assert answered == 0, period
+        if answered:
+            assert _is_being_withdrawn(history, period), period
+            exceptions.count("being-withdrawn")
+
+
+def _is_being_withdrawn(history: History, period: Period) -> bool:
+    """Return whether the period lies between the first and last node's removal of one task, within a second."""
+    drops = group_pairs(
+        (drop.event.task, drop.at) for drop in history.trace.of(EndpointDropped) if abs(drop.at - period.since) < SECOND
+    )
+    return any(times[0] <= period.since and period.until <= times[-1] for times in drops.values())
 
 
 @pytest.mark.parametrize("seed", CASES)

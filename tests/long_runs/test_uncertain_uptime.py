@@ -29,12 +29,13 @@ def test_stop_at_does_not_set_the_period(end: dict[str, str], expected: str) -> 
 
 
 @pytest.mark.parametrize(
-    ("mode", "limit", "expected"), [("ingress", "90%", "PASS"), ("host", "90%", "UNKNOWN"), ("host", "99.9%", "FAIL")]
+    ("mode", "accept", "expected"), [("ingress", [], "PASS"), ("host", [], "FAIL"), ("host", ["port-moves"], "PASS")]
 )
-def test_a_port_in_host_mode_that_has_moved_does_not_pass(mode: str, limit: str, expected: str) -> None:
+def test_a_port_in_host_mode_that_has_moved_is_down(mode: str, accept: list[str], expected: str) -> None:
     web = {"image": "web:1", "ports": [{"target": 80, "published": 80, "mode": mode}], "deploy": ON_A_WORKER}
+    web["x-sim"] = {"accept": accept}
 
-    assert state({"web": web}, [{"at": "10s", "crash": "node running web.1"}], limit, duration="10m") == expected
+    assert state({"web": web}, [{"at": "10s", "crash": "node running web.1"}], "90%", duration="10m") == expected
 
 
 @pytest.mark.parametrize(

@@ -61,7 +61,7 @@ def test_an_entry_point_that_was_closed_before_the_period_fails() -> None:
         pytest.param({"ports": ["80"]}, {"web": {}}, "FAIL", id="a number that Docker chose"),
         pytest.param(PORT, {"web": {"ports": ["81:80"]}}, "FAIL", id="another number"),
         pytest.param(PORT, {"web": {"ports": ["80:8000", "443:443"]}}, "PASS", id="one more"),
-        pytest.param(PORT, {"web": HOST_PORT}, "UNKNOWN", id="another mode, on another node"),
+        pytest.param(PORT, {"web": HOST_PORT}, "FAIL", id="another mode, on another node"),
         pytest.param(HOST_PORT, {"web": {}, "next": HOST_PORT}, "PASS", id="taken over"),
         pytest.param(HOST_PORT, {"web": {"ports": [HOST_PORT["ports"][0] | {"published": 81}]}}, "FAIL", id="host 81"),
         pytest.param(routed("a"), {"web": {}}, "FAIL", id="no label"),
@@ -78,8 +78,9 @@ def test_an_address_is_down_while_no_service_has_it(before: Data, after: Data, s
 
     out = command("run old.yml --deploy new.yml@12h --set duration=1d --set 'expect=[{uptime: 99%}]' -o ''").out
 
+    cause = "on another node" if after["web"] is HOST_PORT else "turned off"
     assert out.splitlines()[-1].startswith(state)
-    assert state != "FAIL" or "turned off after `deploy`" in " ".join(out.split())
+    assert state != "FAIL" or f"{cause} after `deploy`" in " ".join(out.split())
 
 
 @pytest.mark.parametrize(
@@ -155,13 +156,22 @@ def test_an_entry_point_that_was_saved_without_addresses_keeps_its_uptime() -> N
     assert "91.66% uptime" in uptime_lines(history)[0]
 
 
+@pytest.mark.parametrize(("replicas", "percent"), [(1, 4.16), (2, 100)])
+def test_a_host_port_is_up_only_on_its_first_nodes(replicas: int, percent: float) -> None:
+    web = HOST_PORT | {"deploy": ON_WORKERS | {"replicas": replicas}}
+
+    result = run({"web": web}, crash("node running web.1"), workers=3)
+
+    assert result.entry_point_uptime == {"port 80": pytest.approx(percent, abs=0.01)}
+
+
 @pytest.mark.parametrize(
     ("web", "workers", "expected"),
     [
         (PORT, 2, ["avoid dead nodes"]),
         (PORT, 0, []),
         (HOST_PORT | on("w1"), 2, []),
-        (HOST_PORT | {"deploy": ON_WORKERS}, 2, ["must follow"]),
+        (HOST_PORT | {"deploy": ON_WORKERS}, 2, ["accept: port-moves"]),
         ({"deploy": ON_WORKERS | {"restart_policy": {"max_attempts": 1}}}, 2, ["remove `max_attempts`"]),
         ({"deploy": ON_WORKERS | {"restart_policy": {"max_attempts": 9}}}, 2, []),
     ],

@@ -100,7 +100,7 @@ def test_every_fault_takes_a_rate(verb: str) -> None:
         [CRASHES, CRASHES | {"together": True}, {"stop_engine": "w1", "mtbf": "4h", "for": "2h"}],
         [CRASHES | {"crash": "w2"}],
         [CRASHES | {"mttr": "8h"}, {"kill": "db", "mtbf": "3h"}],
-        [CRASHES | {"mttr": "100d"}],
+        [CRASHES | {"mttr": "2d"}],
         [CRASHES | {"crash": "m1", "at": "23h55m", "mtbf": "1s"}],
         [CRASHES, CRASHES | {"mtbf": "3000d"}],
     ],
@@ -112,21 +112,22 @@ def test_what_is_normal_at_a_rate_passes_a_strict_run(timeline: list[Data], chec
     result = run(*timeline, expect=expect, strict=True, checks=checks)
 
     assert (result.state, result.outcome, result.unused) == ("PASS", "recovered", ())
-    assert result.history.measured_until == DAY <= result.ended_at < DAY + 10 * MINUTE
+    repaired_at = max([DAY, *(action.ended_at or 0 for action in result.history.entries.actions)])
+    assert result.history.measured_until == DAY <= result.ended_at < repaired_at + 10 * MINUTE
 
 
 def test_an_open_repair_does_not_hide_a_service_that_is_gone() -> None:
     db = {"image": "db:1", "deploy": {"restart_policy": {"condition": "none"}}}
 
-    assert run(CRASHES | {"mttr": "100d"}, services={"db": db}, strict=True).state == "FAIL"
+    assert run(CRASHES | {"mttr": "2d"}, services={"db": db}, strict=True).state == "FAIL"
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("expect", "state"),
     [
-        ({"service": "db", "restored_within": "3h"}, "UNKNOWN"),
-        ({"service": "db", "running": 1, "within": "3h", "after": "crash"}, "UNKNOWN"),
+        ({"service": "db", "restored_within": "3h"}, "FAIL"),
+        ({"service": "db", "running": 1, "within": "3h", "after": "crash"}, "FAIL"),
         ({"service": "db", "restored_within": "30m"}, "FAIL"),
         ({"service": "db", "restored_within": "5h"}, "PASS"),
         ({"service": "db", "restored_within": "1m", "after": "crash.end"}, "PASS"),
@@ -135,18 +136,25 @@ def test_an_open_repair_does_not_hide_a_service_that_is_gone() -> None:
     ],
     ids=str,
 )
-def test_a_repair_that_is_ended_early_meets_no_deadline(expect: Data, state: str) -> None:
+def test_a_repair_that_is_open_at_the_duration_takes_its_full_time(expect: Data, state: str) -> None:
     assert run({"at": "23h", "crash": "w1", "mtbf": "1s", "for": "4h"}, expect=[expect]).state == state
 
 
 @pytest.mark.parametrize("phase", ["start", "listen"])
-@pytest.mark.parametrize(("limit", "state"), [("4h10m", "UNKNOWN"), ("5h", "PASS")])
+@pytest.mark.parametrize(("limit", "state"), [("4h10m", "FAIL"), ("5h", "PASS")])
 def test_a_slow_start_comes_on_top_of_the_full_repair(phase: str, limit: str, state: str) -> None:
     crash = {"at": "23h", "crash": "w1", "mtbf": "1s", "for": "4h"}
     services = {"db": PINNED | {"x-sim": {phase: "30m"}}}
 
     for keys in ({"restored_within": limit}, {"serving": 1, "within": limit, "after": "crash"}):
         assert run(crash, services=services, expect=[{"service": "db", **keys}]).state == state
+
+
+@pytest.mark.parametrize(("repair", "state"), [("10m", "PASS"), ("3h", "FAIL")])
+def test_a_certificate_can_expire_during_a_repair_that_is_open_at_the_duration(repair: str, state: str) -> None:
+    cluster = {"managers": 1, "workers": 2, "swarm": {"cert_expiry": "2h"}}
+
+    assert run({"at": "55m", "crash": "w2", "mtbf": "1s", "for": repair}, cluster=cluster, duration="1h").state == state
 
 
 def test_the_time_after_the_duration_does_not_count_as_up() -> None:

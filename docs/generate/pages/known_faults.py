@@ -12,11 +12,9 @@ RUNS = """\
 - **Explanations** can describe a long wait by one of its moments.
   They can name the fault that began an outage, and leave out a later one that made it last.
 - **Runbooks.** `shrink` does not remove a runbook's nodes.
-- **Failure rates.** A failure just before `duration` can make a deadline UNKNOWN. `diff` ignores uptime.
-  A repair that is open at `duration` ends there, so its later effects, such as an expired certificate, are not judged.
-  The reported uptime of an entry point has the dependencies of the last stack file that defines it, and counts a port
-  in host mode as up after its task has moved to another node. An expectation that depends on either is UNKNOWN.
-  If two faults would each keep a service down, only one gets the time."""
+- **Failure rates.** `diff` ignores uptime. The reported uptime of an entry point has the dependencies of the last stack
+  file that defines it; an expectation that depends on that is UNKNOWN. If two faults would each keep a service down,
+  only one gets the time."""
 
 PROGRAMS = """\
 - **A program's clock.** Some clocks are real, and [no warning says so](clocks.md#real-clocks-without-a-warning)."""

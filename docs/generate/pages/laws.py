@@ -120,8 +120,8 @@ task then waits for the restart delay, which it otherwise skips. Three quarters 
 
 ## 11. All parts of swarmsim give the same answer
 
-- While an entry point is down for lack of a route, some client loses its requests. The one case in which this does
-  not hold is a [known fault](known-faults.md#runs-and-verdicts).
+- While an entry point is down for lack of a route, some client loses its requests. The exception is
+  `being-withdrawn`, a [known fault](known-faults.md#runs-and-verdicts) that lasts less than a second.
 - `request`, `needs` and uptime agree within 3 s on when a call between two services gets no answer. The exception is
   `never-announced`: without any fault, gossip can miss the caller's node for a minute, and only requests see that.
 - A FAIL of `restored_within` names the faults that a result's `outages` give as the cause of the first outage. The

@@ -146,7 +146,7 @@ def page() -> Iterator[str]:
     yield "The restart that follows has the same cause. Any other time has the cause with which the service went down:"
     yield _circumstances(first_causes)
     yield (
-        "An entry point has the cause of a service on its path, or else `no quorum`, `no route` or `closed`. "
+        "An entry point has the cause of a service on its path, or else `no quorum`, `no route`, `closed` or `moved`. "
         "If it takes faults "
         "on several nodes to keep a service down, the time goes to the latest of them."
     )

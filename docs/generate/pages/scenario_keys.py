@@ -198,10 +198,9 @@ def _timeline_rules() -> Iterator[str]:
         "runs, is left out."
     )
     yield (
-        "A repair that is still under way at `duration` is completed at once. The run then continues until the swarm "
-        "has had time to recover, so that the checks judge a repaired swarm. That extra time does not count for "
-        "uptime. An expectation is UNKNOWN if a repair of the full length could have missed its deadline. Other "
-        "effects of that longer repair, such as an expired certificate, are not judged."
+        "No failure begins after `duration`, but a repair that is under way takes its full time. The run then "
+        "continues until the swarm has had time to recover, so that the checks judge a repaired swarm. That extra "
+        "time does not count for uptime."
     )
 
 

@@ -53,6 +53,11 @@ def accepts_harm(expectations: Sequence[BoundExpectation], harm: Harm, history: 
         return False
     if any(e.waived and (e.waived_for is None or harm.service in (*e.waived_for, "")) for e in expectations):
         return True
+    if harm.kind is HarmKind.NODE:
+        return any(
+            e.subject == "node" and harm.other in e.names and e.property == "state" and lasts_to_the_end(e)
+            for e in expectations
+        )
     if harm.kind is HarmKind.BROKEN_CALL:
         own += [e for e in expectations if e.names == (harm.other,) and e.property == "lost"]
     if harm.kind in (HarmKind.UNREACHABLE, HarmKind.BROKEN_CALL):

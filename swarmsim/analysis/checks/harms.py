@@ -27,6 +27,7 @@ class HarmKind(Enum):
     COMPLETIONS = "too-few-completions", "MISSING"
     UNREACHABLE = "unreachable", "UNREACHABLE"
     NO_COMMIT = "leader-cannot-commit", "LEADERLESS"
+    NODE = "node-stays-down"
 
     @property
     def properties(self) -> tuple[str, ...]:
@@ -55,7 +56,7 @@ class Harm(NamedTuple):
     is_harmless: bool = False  # `plan` and `survive` may still warn of it
     remark: str = ""  # sentences on a guess that the answer rests on, with the line that would settle it
     is_accepted: bool = False  # by the service's `x-sim`
-    other: str = ""  # the service whose data it shares or takes over, or that it calls, if that is another one
+    other: str = ""  # the service whose data it shares or takes over, or that it calls; for `NODE`, the node
     path: str = ""  # for a broken call: the way there, such as `port 80 → proxy → api ✗ db`
     evidence: Any = None  # the `DataRisk`, `Flaw` or `Overlap`, from which a finding is worded
 

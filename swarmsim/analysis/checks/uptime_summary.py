@@ -7,6 +7,7 @@ from math import ceil
 from swarmsim.text import count_of, format_day, format_rough, format_seconds, join_and
 from swarmsim.trace.application import RequestPath
 from ..history import History, View
+from ..history.closed_entry_points import moved_periods
 from ..history.down_causes import causes_in, main_cause, shares, time_by_cause, time_by_entry
 from ..history.long_runs import is_long, lowest_uptime, measured_uptime, services_by_downtime
 from ..history.missing import describe_missing, main_phase, shortfall
@@ -42,6 +43,7 @@ CIRCUMSTANCES = {
     "no quorum": "a clustered service had no quorum",
     "no route": "no replica could be reached",
     "closed": "its port was unpublished or a service was turned off",
+    "moved": "its port in host mode was on another node",
 }
 
 
@@ -171,8 +173,6 @@ def assumptions(history: History) -> Iterator[str]:
     yield from _assumptions_about_clients(history)
     if application.jobs:
         yield f"Jobs have no uptime: {join_and(application.jobs)}."
-    if skipped := history.entries.skipped_repairs:
-        yield f"The repairs that were under way after {format_rough(skipped.since)} were ended there."
     if exhausted := [name for name in services_by_downtime(history) if _is_out_of_attempts(history, name)]:
         yield f"No update resets the restart attempts that {join_and(exhausted)} used up; remove `max_attempts`."
     yield "Only the failures that you gave are counted. No other deploy or operator steps in."
@@ -192,17 +192,15 @@ def _assumptions_about_clients(history: History) -> Iterator[str]:
     """Say how clients must find a node that answers."""
     paths = history.application.entry_points
     fronts = dict.fromkeys(name for path in paths if not path.has_outside_proxy for name in path.steps[0].services)
-    has_several_nodes, moved = any(len(path.steps[0].services) > 1 for path in paths), []
-    for service in filter(None, map(history.services.by_name.get, fronts)):
-        nodes, replicas = {change.node for change in service.running_changes}, max(service.desired.values)
-        if replicas > 1 or any(write.event.ports for write in service.events):
-            has_several_nodes = True
-        if len(nodes) > replicas and any(write.event.has_host_port for write in service.events):
-            moved.append(service.name)
-    if has_several_nodes and len(history.nodes.by_name) > 1:
+    services = list(filter(None, map(history.services.by_name.get, fronts)))
+    is_spread = any(
+        max(each.desired.values) > 1 or any(write.event.ports for write in each.events) for each in services
+    )
+    if (is_spread or any(len(path.steps[0].services) > 1 for path in paths)) and len(history.nodes.by_name) > 1:
         yield "A load balancer in front of the swarm is assumed to avoid dead nodes at once."
-    if moved:
-        yield f"The host port of {join_and(moved)} moves between nodes; DNS or a balancer must follow it at once."
+    if moved := [name for name in fronts if any(moved_periods(history, path, name) for path in paths)]:
+        accept = "if DNS or a balancer does, write x-sim: {accept: port-moves}"
+        yield f"Clients do not follow the host port of {join_and(moved)} to another node; {accept}."
 
 
 def _is_out_of_attempts(history: History, name: str) -> bool:

@@ -10,7 +10,7 @@ from swarmsim.trace.application import PathStep, RequestPath
 from . import History
 from .paths import intersection, path_down, service_down
 from .reasons import View
-from .step_function import Period, StepFunction, merge_periods, subtract_periods
+from .step_function import FOREVER, Period, StepFunction, merge_periods, subtract_periods
 
 
 def closed_periods(history: History, path: RequestPath) -> list[Period]:
@@ -23,6 +23,22 @@ def closed_periods(history: History, path: RequestPath) -> list[Period]:
                     gaps = list(subtract_periods(gaps, _open_periods(history, other, address)))
             closed += gaps
     return merge_periods(closed)
+
+
+def moved_periods(history: History, path: RequestPath, name: str) -> list[Period]:
+    """Return the periods in which a port in host mode was on none of the nodes that its clients know.
+
+    Those are the first nodes that ran the service, one for each replica. The result is empty if it never moved.
+    """
+    if not (path.ports and name in path.steps[0].services and name in history.application.host_ports):
+        return []
+    service = history.services.by_name[name]
+    nodes = list(dict.fromkeys(change.node for change in service.running_changes))
+    known = nodes[: max(service.desired.values)]
+    tasks = (task for task in history.replicas.of(name).tasks if task.node in known)
+    spans = (span for task in tasks for span in task.status.spans(0, FOREVER))
+    up = merge_periods(Period(a, b) for a, b, status in spans if status and status.reason in View.AVAILABLE.value)
+    return list(subtract_periods([Period(up[0].since, history.end)], up)) if up and known != nodes else []
 
 
 def _open_periods(history: History, path: RequestPath, address: str) -> list[Period]:

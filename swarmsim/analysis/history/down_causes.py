@@ -14,8 +14,8 @@ these circumstances applies:
 The restart after one of these belongs to it too, except after an election. Other time keeps the cause with which the
 service went down (see `first_causes`). `behind` says which entries are in force.
 
-An entry point has the cause of the last service on its path that is down, or else `no quorum`, `no route` or
-`closed`.
+An entry point has the cause of the last service on its path that is down, or else `no quorum`, `no route`,
+`closed` or `moved`.
 """
 
 from bisect import bisect_right
@@ -30,7 +30,7 @@ from swarmsim.trace.application import RequestPath
 from swarmsim.trace.events import ContainerFailing
 from . import History
 from .behind import entries_behind
-from .closed_entry_points import closed_periods, turned_off
+from .closed_entry_points import closed_periods, moved_periods, turned_off
 from .downtime import MIN_UPTIME
 from .first_causes import DEPENDENCY_DOWN, ON_ONE_NODE, SINGLE_REPLICA, DownCause, entry_name, first_cause
 from .leaderless import faults_behind
@@ -182,6 +182,12 @@ def _path_causes(history: History, path: RequestPath) -> Causes:
     for closed in closed_periods(history, path):
         cause = _cause_of_closing(history, path, closed.since)
         parts += [(period, cause) for period in clip_periods(unexplained, closed)]
+    unexplained = list(subtract_periods(unexplained, closed_periods(history, path)))
+    for name in path.steps[0].services:
+        losses = {loss.at: loss for loss in history.replicas.of(name).losses[View.AVAILABLE]}
+        for away in moved_periods(history, path, name):
+            cause = DownCause(entry_of_loss(history, losses[away.since]) if away.since in losses else None, "moved")
+            parts += [(period, cause) for period in clip_periods(unexplained, away)]
     causes = StepFunction(_UNKNOWN)
     for period, cause in sorted(parts, key=lambda part: part[0]):
         causes.put(period.since, cause)

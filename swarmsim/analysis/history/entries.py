@@ -67,7 +67,6 @@ class EntryHistory:
         self._open: dict[str | int, TimelineAction] = {}  # by a fault's entry, a step's seq, or a host's name
         self.steady_at: Micros | None = None
         self.failures_ended_at: Micros | None = None  # in a run with rates
-        self.skipped_repairs: Period | None = None  # the time after that in which repairs would have gone on
         self.restored: Recorded | None = None  # the `StateRestored`, before which nothing is measured
         self.handlers: dict[type, Callable[[Recorded], None]] = {
             events.SteadyReached: self._on_steady,
@@ -95,8 +94,6 @@ class EntryHistory:
 
     def _on_failures_ended(self, recorded: Recorded) -> None:
         self.failures_ended_at = recorded.at
-        if recorded.event.saved:
-            self.skipped_repairs = Period(recorded.at, recorded.at + recorded.event.saved)
 
     def _on_restored(self, recorded: Recorded) -> None:
         self.restored = recorded

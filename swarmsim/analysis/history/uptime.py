@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from swarmsim.api.values import Micros
 from swarmsim.trace.application import RequestPath
-from .closed_entry_points import closed_periods
+from .closed_entry_points import closed_periods, moved_periods
 from .edges import CallHistory
 from .paths import intersection, path_down, service_down
 from .step_function import FOREVER, Period, clip_periods, merge_periods
@@ -79,7 +79,12 @@ def down_periods(history: History, subject: Subject) -> Sequence[Period]:
 
 
 def _time_without_answer(history: History, path: RequestPath) -> list[Period]:
-    down = path_down(path.steps, lambda name: service_down(history, name, name in path.over_routes))
+    def unavailable(name: str) -> list[Period]:
+        return merge_periods(
+            [*service_down(history, name, name in path.over_routes), *moved_periods(history, path, name)]
+        )
+
+    down = path_down(path.steps, unavailable)
     return merge_periods([*down, *closed_periods(history, path), *without_route(history, path)])
 
 

@@ -19,7 +19,7 @@ _OTHER_VERDICTS = {
     "fired. With a component, it also reports violations that no other verdict shows.",
     "harm": "Nothing lasting went wrong that the file does not accept.\n\nIt appears only if it does not pass. It "
     "fails for missing replicas or completions, a crash loop, a service that stays unreachable, a leader that cannot "
-    "commit, and harm to data. See docs/checks.md#harm.",
+    "commit, a node that stays locked or expired, and harm to data. See docs/checks.md#harm.",
     "strict": "In a strict run, no PASS has a caveat.\n\nIt appears only if it does not pass. A caveat is the outcome "
     "`SwarmKit limitation` or `not judged`, an unreachable service behind `restored_within`, a node without overlay "
     "traffic or a removed port behind `reachable_within`, a replica that a command took away or whose node was away "

@@ -27,6 +27,7 @@ RULES: tuple[Callable[[FinishedRun], Iterable[Harm]], ...] = (
     broken_calls.broken_calls,
     lasting_outages.services_that_stay_down,
     lasting_outages.stalled_leader,
+    lasting_outages.nodes_that_stay_down,
 )
 _MADE_UP = "but only on the made-up nodes; give yours with --managers and --workers"
 
@@ -79,8 +80,9 @@ def one_of_each(harms: Iterable[Harm]) -> list[Harm]:
     """Keep the first harm of each kind for a service, and prefer one that is certain."""
     kept: dict[tuple[HarmKind, str], Harm] = {}
     for harm in harms:
-        if kept.setdefault((harm.kind, harm.service), harm).doubt and not harm.doubt:
-            kept[harm.kind, harm.service] = harm
+        key = harm.kind, harm.service or harm.other
+        if kept.setdefault(key, harm).doubt and not harm.doubt:
+            kept[key] = harm
     return list(kept.values())
 
 
@@ -117,7 +119,9 @@ def _how_to_accept(harms: Sequence[Harm], result: FinishedRun) -> tuple[str, ...
     stacks = (*scenario.deploys.values(), scenario.stack)
     in_files = {spec.name: stack.short_name(spec.name) for stack in stacks for spec in stack.services}
     for harm in harms:
-        if not harm.service:
+        if harm.kind is HarmKind.NODE:
+            expectations.append(f"- {{node: {harm.other}, state: down}}")
+        elif not harm.service:
             expectations.append("- {convergence: waived}")
         elif harm.condition and not scenario.is_stack_file:
             expectations.append(f"- {{service: {scenario.stack.short_name(harm.service)}, {harm.condition}}}")

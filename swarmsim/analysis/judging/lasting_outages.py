@@ -4,8 +4,9 @@ from collections.abc import Iterable, Iterator
 
 from swarmsim.api.findings import Cause
 from swarmsim.api.values import format_duration
+from swarmsim.errors import EXPIRED
 from swarmsim.text import capitalize_first, count_of, format_seconds
-from swarmsim.trace.events import ContainerExited, FaultStarted, OutOfMemory
+from swarmsim.trace.events import ContainerExited, FaultStarted, NodeStopped, OutOfMemory
 from swarmsim.trace.routes import VIRTUAL_IP_ADVICE, Obstacle
 from ..checks import UNKNOWN
 from ..checks.expectations.cause_texts import describe_stalled_leader, shorten_error
@@ -49,6 +50,18 @@ def stalled_leader(result: FinishedRun) -> Iterator[Harm]:
         if not (doubt and result.scenario.has_rates):
             since = history.without_leader[-1].since if history.without_leader else history.end
             yield Harm(HarmKind.NO_COMMIT, "", stalled, since, doubt=doubt)
+
+
+def nodes_that_stay_down(result: FinishedRun) -> Iterator[Harm]:
+    """Report a node that is on again, but that only an operator can bring back into the swarm."""
+    for name, stop in {each.event.node: each for each in result.trace.of(NodeStopped)}.items():
+        node = result.cluster.nodes[name]
+        if node.host.up and node.error and node.has_given_up and convergence_verdict(result).passed:
+            if node.is_locked or node.error.text == EXPIRED:
+                reason = "it is locked" if node.is_locked else "its certificate has expired"
+                advice = "Unlock it" if node.is_locked else "Let it leave, remove it, and join it again"
+                fact = f"{name} is on, but stays out of the swarm"
+                yield Harm(HarmKind.NODE, "", fact, stop.at, reason=reason, advice=advice, other=name)
 
 
 def doubt_from_faults(history: History, seqs: Iterable[int]) -> str:

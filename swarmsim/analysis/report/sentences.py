@@ -24,7 +24,7 @@ SENTENCES: dict[type, str] = {
     ev.HostsReady: "the hosts are on, and none is in a swarm yet: {hosts}",
     ev.StateRestored: "the run begins in the state of the file's `now` section",
     ev.SteadyReached: "steady: every service has converged",
-    ev.FailuresEnded: "the duration is over, and every failure with a rate is repaired",
+    ev.FailuresEnded: "the duration is over, so no further failure is drawn",
     ev.EndlessLoopFound: "{name} was replaced {times} times within {within:s} and never ran",
     ev.RunEnded: "the run ends[: {why}]",
     ev.DrawMade: "{entry}: {what} {value}, chosen at random from the seed",

@@ -5,7 +5,6 @@ import pytest
 from swarmsim.api.states import NodeState
 from swarmsim.trace.events import (
     ContainerBoots,
-    FailuresEnded,
     GossipStarted,
     HostStarted,
     PeersListed,
@@ -108,36 +107,6 @@ def test_a_label_that_was_not_recorded_is_not_known_to_be_absent() -> None:
 
     assert verdict_on(WebStory(), expect).state == "UNKNOWN"
     assert verdict_on(WebStory(labels=(("tier", None),)), expect).state == "PASS"
-
-
-def test_a_limit_that_counts_from_the_end_of_a_shortened_repair_is_not_affected() -> None:
-    story = fail(WebStory().at(10).fault("freeze", "w1")).at(15).fault_ends("freeze", "w1")
-    story.add(FailuresEnded(saved=us(5))).at(20).running("t2")
-
-    verdict = verdict_on(
-        story, "service: web, restored_within: 5s, after: freeze.end", "{at: 10s, freeze: w1, for: 10s}"
-    )
-
-    assert verdict.state == "PASS"
-
-
-@pytest.mark.parametrize(
-    ("duration", "keys", "state"),
-    [
-        (15, "running: 1, within: 15s, after: 10s", "PASS"),
-        (15, "running: 1, within: 14s, after: 10s", "UNKNOWN"),
-        (15, "running: 1, within: 5s, after: 15s", "PASS"),
-        (20, "running: 1, within: 10s, after: 10s", "UNKNOWN"),
-        (15, "restored_within: 15s", "PASS"),
-        (15, "restored_within: 14s", "UNKNOWN"),
-        (20, "restored_within: 14s", "UNKNOWN"),
-        (10, "restored_within: 14s", "PASS"),
-    ],
-)
-def test_a_wait_that_began_before_duration_must_allow_for_the_full_repair(duration: int, keys: str, state: str) -> None:
-    story = fail(WebStory().at(10)).at(duration).add(FailuresEnded(saved=us(5))).at(20).running("t2", "w2")
-
-    assert verdict_on(story, f"service: web, {keys}").state == state
 
 
 @pytest.mark.parametrize(

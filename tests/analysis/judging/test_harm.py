@@ -438,3 +438,27 @@ def test_a_service_that_traefik_skips_at_the_end_is_harm(
 @pytest.mark.parametrize(("other", "harm"), [(DB, []), (DB | {"image": "backup:1"}, [("split-data", "db")])])
 def test_two_databases_are_not_told_to_share_a_volume(other: Keys, harm: list[tuple[str, str]]) -> None:
     assert harm_of(run({"a": other | {"x-sim": {"starts_on": "w2"}}, "db": DB})) == harm
+
+
+LOCKED = {"cluster": {"managers": 3, "workers": 0, "swarm": {"autolock": True}}}
+EXPIRING = {"cluster": {"managers": 3, "workers": 0, "swarm": {"cert_expiry": "2h"}}}
+REBOOT = {"at": "10s", "crash": "m2", "for": "10s"}
+
+
+@pytest.mark.parametrize(
+    ("keys", "timeline", "state"),
+    [
+        (LOCKED, [REBOOT], "FAIL"),
+        (LOCKED, [REBOOT, {"at": "40s", "unlock_swarm": "m2"}], "PASS"),
+        (LOCKED, [REBOOT, {"at": "40s", "crash": "m2"}], "PASS"),
+        (LOCKED | {"expect": [{"node": "m2", "state": "down"}]}, [REBOOT], "PASS"),
+        (LOCKED | {"expect": [{"node": "m2", "state": "down", "at": "40s"}]}, [REBOOT], "FAIL"),
+        (EXPIRING, [REBOOT | {"for": "3h"}], "FAIL"),
+        (EXPIRING, [REBOOT], "PASS"),
+    ],
+)
+def test_a_node_that_is_on_but_cannot_return_is_harm(keys: Keys, timeline: list[Keys], state: str) -> None:
+    result = run({"web": {"image": "web:1"}}, *timeline, **keys)
+
+    assert result.state == state
+    assert harm_of(result) == [("node-stays-down", "")] * (state == "FAIL")

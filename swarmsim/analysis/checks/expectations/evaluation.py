@@ -14,7 +14,6 @@ from dataclasses import replace
 from typing import Any
 
 from swarmsim.analysis.history import History
-from swarmsim.analysis.history.step_function import FOREVER, Period, merge_periods, period_at
 from swarmsim.api.values import Micros
 from swarmsim.text import join_and
 from swarmsim.trace.events import RouteAssumed
@@ -27,7 +26,6 @@ from .caveats import UNREACHABLE
 from .hidden_effects import confirmed
 from .levels import LevelProperty
 from .properties import judge_of
-from .recoveries import deadline_of, recoveries
 
 EXPECTATION = "expectation"
 
@@ -119,37 +117,12 @@ def _judge(e: BoundExpectation, history: History, end: Micros) -> Answer:
         return Answer(UNKNOWN, e.missing)
     judge = judge_of(e)
     answer = confirmed(judge.judge(e, history, end), judge, e, history)
-    if answer.state is PASS and _relies_on_early_repair(e, history):
-        return Answer(UNKNOWN, "`duration` shortened a repair, and the full one could have missed the deadline")
     if answer.state is FAIL:
         assert answer.failed_at <= end, f"`{e.text}` failed at {answer.failed_at}, after the run ended at {end}"
     if answer.state is not PASS:
         assert not answer.caveat, f"`{e.text}` is {answer.state}, but has the caveat of a PASS: {answer.caveat}"
         assert not answer.undisturbed, f"`{e.text}` is {answer.state}, but is marked as an undisturbed PASS"
     return answer
-
-
-def _relies_on_early_repair(e: BoundExpectation, history: History) -> bool:
-    """Return whether the subject was waiting at `duration`, and would be late after the rest of the repairs."""
-    skipped = history.entries.skipped_repairs
-    if skipped is None or (e.after is not None and e.after >= skipped.since):
-        return False
-    if e.restored_within is not None:
-        waiting = (each for each in recoveries(e, history) if each.since < skipped.since <= each.until)
-        return any(recovery.until + skipped.length > deadline_of(recovery, e) for recovery in waiting)
-    level = judge_of(e)
-    if e.after is None or e.within is None or not isinstance(level, LevelProperty):
-        return False
-    deadline = e.after + e.within[1]
-    if deadline < skipped.since:
-        return False
-    for quantity in level.quantities(e, history):
-        spans = quantity.steps.spans(e.after, FOREVER)
-        unmet = merge_periods(Period(since, until) for since, until, value in spans if not quantity.is_met(value))
-        wait = period_at(unmet, skipped.since - 1)
-        if wait is not None and wait.until + skipped.length > deadline:
-            return True
-    return False
 
 
 def _combine_batches(e: BoundExpectation, answers: list[Answer]) -> Answer:

@@ -221,11 +221,6 @@ def _why_not_measurable(history: History, path: RequestPath) -> Iterator[str]:
     for name in history.application.changing_needs.get(path.service, ()):
         if name in history.downtime and service_down(history, name, name in path.over_routes):
             yield f"{name} was down, and {path.name} needs it in only some of the stack files"
-    for name in filter(history.services.by_name.__contains__, path.steps[0].services):
-        service = history.services.by_name[name]
-        if service.mode == "replicated" and service.event and service.event.has_host_port and not service.event.ports:
-            if len({change.node for change in service.running_changes}) > max(service.desired.values):
-                yield f"{name} moved to another node, and clients of its port in host mode may not have followed it"
 
 
 def _without_replica(history: History, period: Period, name: str) -> list[Period]:
