@@ -17,3 +17,11 @@ def group_pairs[K, T](pairs: Iterable[tuple[K, T]]) -> dict[K, list[T]]:
     for key, value in pairs:
         groups.setdefault(key, []).append(value)
     return groups
+
+
+def discard_from_group[K, T, V](groups: dict[K, dict[T, V]], key: K, member: T) -> None:
+    """Remove a member if its group has it, and the group if that leaves it empty."""
+    if (group := groups.get(key)) is not None:
+        group.pop(member, None)
+        if not group:
+            del groups[key]

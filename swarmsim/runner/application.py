@@ -87,9 +87,8 @@ def describe_application(result: RunResult, specs: WrittenSpecs) -> Application:
 
 def _has_fixed_clients(result: RunResult, name: str) -> bool:
     spec = result.history.services.by_name[name].event
-    if spec is None or spec.mode != "replicated" or spec.ports or not spec.has_host_port:
-        return False
-    return not result.stored_specs.accepts(name, 0, [Cause.PORT_MOVES])
+    can_move = spec is not None and spec.mode == "replicated" and spec.has_host_port and not spec.ports
+    return can_move and not result.stored_specs.accepts(name, 0, [Cause.PORT_MOVES])
 
 
 def _addresses(

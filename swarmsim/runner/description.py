@@ -138,14 +138,15 @@ def may_lose_routes(scenario: Scenario) -> bool:
 
 
 def expects_missing_routes(scenario: Scenario) -> bool:
-    """Return True if the file alone shows that gossip may not restore the routes. See `may_end_without_routes`.
+    """Return True if the file alone shows that gossip may not restore the routes.
 
-    One run with gossip is faster than a run and its repetition.
+    A node rejoins only through the managers that it knew at its start, so a change of members can split gossip.
     """
-    if not scenario.services or not may_lose_routes(scenario):
-        return False
-    lasting = (e for e in scenario.timeline if not (e.has_end or e.action.keeps_routes or e.rate))
-    return _may_split_gossip(scenario) or any(not has_effect(e.action, Effect.CRASHES_ENGINE) for e in lasting)
+    entries = [entry for entry in scenario.timeline if not entry.action.keeps_routes]
+    changes_members = any(not entry.is_fault and entry.action.disturbs is Disturbs.ENGINE for entry in entries)
+    is_endless = any(not (entry.has_end or has_effect(entry.action, Effect.CRASHES_ENGINE)) for entry in entries)
+    is_impaired = bool(scenario.without and may_lose_routes(scenario)) or _loses_routes_without_faults(scenario)
+    return changes_members or is_endless or is_impaired
 
 
 def may_end_without_routes(scenario: Scenario, history: History) -> bool:
@@ -154,23 +155,14 @@ def may_end_without_routes(scenario: Scenario, history: History) -> bool:
     Nodes find each other again through the managers. That fails if a fault other than a crash is not over, or was so
     long that a node has missed two gossip keys. It can also fail if a manager restarts and cannot reach the others.
     """
-    if not may_lose_routes(scenario):
-        return False
     harmless = {entry.label for entry in scenario.timeline if entry.action.keeps_routes or not entry.is_fault}
     faults = [action for action in history.entries.actions if action.label not in harmless]
-    has_rate = {entry.label for entry in scenario.timeline if entry.rate}
     for fault in (fault for fault in faults if fault.effect is not Effect.CRASHES_ENGINE):
-        is_open = fault.ended_at is None and fault.label not in has_rate
-        if is_open or fault.effect is Effect.CHANGES_ADDRESS or (fault.ended_at or 0) - fault.at >= ROTATION_INTERVAL:
+        if fault.ended_at is None or fault.verb == "change_address" or fault.ended_at - fault.at >= ROTATION_INTERVAL:
             return True
-    on_managers = (fault for fault in faults if not set(scenario.managers).isdisjoint(fault.nodes))
-    return _may_split_gossip(scenario) or len({fault.effect is Effect.CRASHES_ENGINE for fault in on_managers}) == 2
-
-
-def _may_split_gossip(scenario: Scenario) -> bool:
-    """A node rejoins only through the managers that it knew at its start, so a change of members can split gossip."""
-    changes_members = any(not e.is_fault and e.action.disturbs is Disturbs.ENGINE for e in scenario.timeline)
-    return changes_members or bool(scenario.without) or _loses_routes_without_faults(scenario)
+    managers = set(scenario.managers)
+    crashes = {fault.effect is Effect.CRASHES_ENGINE for fault in faults if managers.intersection(fault.nodes)}
+    return crashes == {True, False} or expects_missing_routes(scenario)
 
 
 def _loses_routes_without_faults(scenario: Scenario) -> bool:

@@ -69,7 +69,8 @@ def run(
     check_switches(verbose=verbose, gossip=gossip, strict=strict)
     seed = None if seed is None else read_seed(seed)
     scenario = read_scenario(scenario)
-    gossip = gossip or (until is None and expects_missing_routes(scenario))
+    # One run with gossip is faster than a run and its repetition.
+    gossip = gossip or (until is None and bool(scenario.services) and expects_missing_routes(scenario))
     result = runner.run(
         scenario, seed, verbose=verbose, until=until, on_event=on_event, components=components, gossip=gossip
     )

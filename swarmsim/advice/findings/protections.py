@@ -5,9 +5,9 @@ A baseline records them and gets committed, so they are only numbers, Docker's k
 
 import re
 from collections.abc import Callable, Mapping
-from enum import Enum
 from typing import Any, NamedTuple
 
+from swarmsim.api.docker_json.formats import enum_to_json
 from swarmsim.api.findings import Cause, WorkloadRole
 from swarmsim.api.health import DEFAULT_INTERVAL, DEFAULT_RETRIES, DEFAULT_TIMEOUT, health_check
 from swarmsim.api.specs import DEFAULT_MONITOR, NO_RESOURCES, Resources
@@ -69,16 +69,16 @@ class Settings(NamedTuple):
             preferences=sum(text.lower().startswith(labels) for text in facts.placement.preferences),
             replicas=facts.size,
             max_replicas_per_node=facts.placement.max_replicas,
-            condition=_keyword(facts.restart.condition),
+            condition=enum_to_json(facts.restart.condition),
             max_attempts=facts.restart.max_attempts,
             has_local_data=bool(facts.local_data),
             allowed_nodes=len(facts.matching),
             excluded_nodes=len(facts.scenario.hosts) - len(facts.matching),
-            order=_keyword(facts.update.order),
+            order=enum_to_json(facts.update.order),
             parallelism=facts.update.parallelism,
             delay=facts.update.delay,
             monitor=facts.update.monitor or DEFAULT_MONITOR,
-            failure_action=_keyword(facts.update.failure_action),
+            failure_action=enum_to_json(facts.update.failure_action),
             disables_healthcheck=is_disabled,
             interval=check.interval or DEFAULT_INTERVAL if check else 0,
             timeout=check.timeout or DEFAULT_TIMEOUT if check else 0,
@@ -96,10 +96,6 @@ class Settings(NamedTuple):
             if not (keys[name] in keywords[name] if name in keywords else isinstance(keys[name], int)):
                 raise ValueError(f"`{name}` has an invalid value")
         return cls(*(keys[name] for name in cls._fields))
-
-
-def _keyword(value: Enum) -> str:
-    return value.name.lower().replace("_", "-")
 
 
 def _is_given_label(facts: ServiceFacts, preference: str) -> bool:

@@ -56,12 +56,11 @@ def nodes_that_stay_down(result: FinishedRun) -> Iterator[Harm]:
     """Report a node that is on again, but that only an operator can bring back into the swarm."""
     for name, stop in {each.event.node: each for each in result.trace.of(NodeStopped)}.items():
         node = result.cluster.nodes[name]
-        if node.host.up and node.error and node.has_given_up and convergence_verdict(result).passed:
-            if node.is_locked or node.error.text == EXPIRED:
-                reason = "it is locked" if node.is_locked else "its certificate has expired"
-                advice = "Unlock it" if node.is_locked else "Let it leave, remove it, and join it again"
-                fact = f"{name} is on, but stays out of the swarm"
-                yield Harm(HarmKind.NODE, "", fact, stop.at, reason=reason, advice=advice, other=name)
+        has_expired = node.error is not None and node.error.text == EXPIRED and node.has_given_up
+        if node.host.up and (node.is_locked or has_expired) and convergence_verdict(result).passed:
+            fact = f"{name} is on, but stays {'locked' if node.is_locked else 'out, as its certificate has expired'}"
+            advice = "Unlock it" if node.is_locked else "Let it leave, remove it, and join it again"
+            yield Harm(HarmKind.NODE, "", fact, stop.at, advice=advice, other=name)
 
 
 def doubt_from_faults(history: History, seqs: Iterable[int]) -> str:

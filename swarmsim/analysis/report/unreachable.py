@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from swarmsim.api.values import Micros
 from swarmsim.text import format_seconds, join_and
 from swarmsim.trace.disturbs import Effect
+from swarmsim.trace.routes import VIRTUAL_IP_ADVICE
 from ..history import History
 from ..history.downtime import MIN_UPTIME
 from ..history.missing import main_obstacle
@@ -54,10 +55,7 @@ def _cause(history: History, name: str, periods: Sequence[Period], added: Micros
 
 
 def describe_failed_virtual_ips(history: History) -> list[str]:
-    nodes = [
-        node for fault in history.entries.actions if fault.effect is Effect.FAILS_VIRTUAL_IPS for node in fault.nodes
-    ]
-    way_round = "the way round is endpoint_mode: dnsrr, with ports in mode: host"
-    return (
-        [f"virtual IPs and the routing mesh failed on {join_and(sorted(set(nodes)), 4)}; {way_round}"] if nodes else []
-    )
+    faults = (fault for fault in history.entries.actions if fault.effect is Effect.FAILS_VIRTUAL_IPS)
+    nodes = join_and(sorted({node for fault in faults for node in fault.nodes}), 4)
+    advice = VIRTUAL_IP_ADVICE.format(service="each service")
+    return [f"virtual IPs and the routing mesh failed on {nodes}; {advice}"] if nodes else []

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Iterator
 from swarmsim.machine import Outbox
 from swarmsim.trace.events import AddressesDropped, AddressesLearned
 from .messages import NodeAddresses
-from .state import GossipState
+from .state import GossipState, record_aside
 
 
 def learn(state: GossipState, peer: str, out: Outbox) -> bool:
@@ -18,20 +18,14 @@ def learn(state: GossipState, peer: str, out: Outbox) -> bool:
     if peer not in state.db.missing_addresses or not state.is_live(peer):
         return False
     del state.db.missing_addresses[peer]
-    _report(AddressesLearned(state.node, peer), out)
+    record_aside(AddressesLearned(state.node, peer), out)
     return True
 
 
 def drop(state: GossipState, peer: str, out: Outbox) -> None:
     if peer not in state.db.missing_addresses:
         state.db.missing_addresses[peer] = None
-        _report(AddressesDropped(state.node, peer), out)
-
-
-def _report(event: AddressesLearned | AddressesDropped, out: Outbox) -> None:
-    cause = out.cause
-    out.emit(event)
-    out.cause = cause
+        record_aside(AddressesDropped(state.node, peer), out)
 
 
 def wanted(state: GossipState) -> tuple[str, ...]:

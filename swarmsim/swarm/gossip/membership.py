@@ -8,7 +8,6 @@ which its origin sends to all nodes directly (`spread`). `Incarnation.born` is t
 from swarmsim.machine import Outbox
 from swarmsim.trace.events import (
     AccusationRefuted,
-    Event,
     PeerDeclaredDead,
     PeerRecovered,
     PeersListed,
@@ -17,7 +16,7 @@ from swarmsim.trace.events import (
 )
 from . import network_db
 from .messages import Alive, Dead, Incarnation, Suspect
-from .state import ALIVE, DEAD, LEFT, SUSPECT, GossipMember, GossipState, refresh_uncertain
+from .state import ALIVE, DEAD, LEFT, SUSPECT, GossipMember, GossipState, record_aside, refresh_uncertain
 from .suspicion import Suspicion
 
 
@@ -143,13 +142,6 @@ def dead_node(state: GossipState, statement: Dead, out: Outbox, relay: bool = Tr
 def record_listing(state: GossipState, peers: list[str], out: Outbox, *, is_alive: bool) -> None:
     """Record a change of the live members. Only some runs have this event, so it is the cause of no other."""
     record_aside(PeersListed(state.node, tuple(peers), is_alive), out)
-
-
-def record_aside(event: Event, out: Outbox) -> None:
-    """Record an event without making it the cause of the machine's next effects."""
-    cause = out.cause
-    out.emit(event)
-    out.cause = cause
 
 
 def refute(state: GossipState, accused: Incarnation, out: Outbox) -> None:

@@ -16,7 +16,7 @@ from swarmsim.machine import DATAGRAM, REPLY, STREAM, Address, Outbox
 from swarmsim.trace.events import PeerSuspected, ProbeRescued
 from . import membership, spread
 from .messages import Ack, IndirectPing, Nack, Ping, Statement, StreamAck, StreamPing, Suspect
-from .state import ALIVE, SUSPECT, GossipMember, GossipState, IndirectProbe, Probe, Prober, sample
+from .state import ALIVE, SUSPECT, GossipMember, GossipState, IndirectProbe, Probe, Prober, record_aside, sample
 
 
 # ---- choosing the next member --------------------------------------------------------------------------
@@ -111,7 +111,7 @@ def on_timer(state: GossipState, out: Outbox) -> None:
         _send_indirect_pings(state, current, out)
     else:
         if current.stream_answered:
-            membership.record_aside(ProbeRescued(state.node, current.target, "", "TCP"), out)
+            record_aside(ProbeRescued(state.node, current.target, "", "TCP"), out)
         else:
             _fail(state, current, out)
         _end(state, out, health_delta=-1 if current.stream_answered else 0)
@@ -203,7 +203,7 @@ def on_ack(state: GossipState, sender: str, seq: int, out: Outbox) -> None:
     current = state.prober.current
     if current is not None and current.seq == seq and out.now < current.deadline:
         if sender != current.target:
-            membership.record_aside(ProbeRescued(state.node, current.target, sender, ""), out)
+            record_aside(ProbeRescued(state.node, current.target, sender, ""), out)
         _end(state, out, health_delta=-1)
         out.cancel_timer("probe")
         schedule(state, out)

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple, Protocol
 
 from swarmsim.api.records import dataclass
 from swarmsim.machine import Micros, Outbox
-from swarmsim.trace.events import EndpointLearned
+from swarmsim.trace.events import EndpointLearned, Event
 from .awareness import Awareness
 from .broadcast import Queue
 from .config import GossipConfig
@@ -352,3 +352,10 @@ def until_tick(now: Micros, phase: Micros, interval: Micros) -> Micros:
 def refresh_uncertain(state: GossipState, out: Outbox) -> None:
     """Ask the simulator which hosts may not answer."""
     state.uncertain = out.disturbed_hosts()
+
+
+def record_aside(event: Event, out: Outbox) -> None:
+    """Record an event without making it the cause of the machine's next effects."""
+    cause = out.cause
+    out.emit(event)
+    out.cause = cause

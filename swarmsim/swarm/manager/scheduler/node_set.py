@@ -10,8 +10,8 @@ has a *place* in that order: a number that stays the same when other nodes are a
 from bisect import bisect_left
 from collections.abc import Iterable
 from random import Random
-from typing import Any
 
+from swarmsim.api.grouping import discard_from_group
 from swarmsim.api.objects import Node, Task
 from swarmsim.api.values import Micros
 from .node_info import NodeInfo, VersionedService
@@ -80,9 +80,9 @@ class NodeSet:
         index = bisect_left(self.places, info.place)
         del self.places[index], self.order[index], self._changed[info]
         for service in info.active_by_service:
-            _discard(self._of_service, service, info)
+            discard_from_group(self._of_service, service, info)
         for versioned in info.recent_failures:
-            _discard(self._failing, versioned, info)
+            discard_from_group(self._failing, versioned, info)
         self.removed.append(info.place)
         self.clock += 1
 
@@ -111,7 +111,7 @@ class NodeSet:
         if service in info.active_by_service:
             self._of_service.setdefault(service, {})[info] = None
         else:
-            _discard(self._of_service, service, info)
+            discard_from_group(self._of_service, service, info)
         self._touch(info)
 
     def follow_volumes(self) -> None:
@@ -148,11 +148,3 @@ class NodeSet:
                 break
             changed.append(info)
         return changed
-
-
-def _discard(index: dict[Any, dict[NodeInfo, None]], key: Any, info: NodeInfo) -> None:
-    nodes = index.get(key)
-    if nodes is not None:
-        nodes.pop(info, None)
-        if not nodes:
-            del index[key]
