@@ -72,8 +72,9 @@ HARM_RULES = """\
   server. A global service needs no replica on a node that is DOWN.
 - In a stack or an imported swarm, a service with `condition: none` is a one-off task, unless it has a port, a route,
   a role, or the command of a known server or queue worker.
-- The run waits for a version's first crash if that is due within ten minutes, and for routes that gossip is about to
-  restore. If `duration` cuts off that wait or the fault, the verdict is UNKNOWN.
+- The run waits for a version's first crash if that is due within ten minutes. If `duration` cuts off that wait or the
+  fault, the verdict is UNKNOWN. A route that gossip restores within five minutes of the end is no lasting harm.
+- A node that stays locked or expired is accepted by an expectation on its `state` at the end.
 - It is also UNKNOWN if you gave no nodes, and other nodes might have avoided the harm.
 - A FAIL for other harm also states such doubtful harm, and prints the lines that accept both.
 - A verdict's time is when its harm began. The [outcome](../checks.md#outcomes) of its run is never "recovered".
@@ -113,6 +114,7 @@ CAUSE_RULES = """\
 Sets of entries are tried only if no single one helps. A removal must help with the run's own seed, and with another
 failing seed if the next ten have any. Only `--all`, `why`, JSON and Python show every result.
 
+The work is limited, and the failures after the first share a quarter of that limit.
 If the search gives up, `--all` prints a `why` command that tries for longer. A run with a crash point or your own
 program gets no tested cause, nor does a file of the regression suite under `test`."""
 
