@@ -20,7 +20,7 @@ IS_WINDOWS = sys.platform == "win32"
 SHELLS = [name for name in (["cmd", "pwsh"] if IS_WINDOWS else ["bash", "zsh", "pwsh"]) if shutil.which(name)]
 README = (ROOT / "README.md").read_text(encoding="utf-8")
 #: `learn` runs until Ctrl-C, and has its own test.
-COMMANDS = re.findall(r"(?m)^(?:\$ )?(swarmsim (?:run|test|examples) .*)$", README)
+COMMANDS = re.findall(r"(?m)^(?:\$ )?(swarmsim (?:run|test|examples|explore) .*)$", README)
 TINY = "cluster: {managers: 1}\nduration: 5s\n"
 
 
