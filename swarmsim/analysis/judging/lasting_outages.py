@@ -153,7 +153,8 @@ def _awaited_crash(history: History, name: str) -> Harm | None:
 
 def _unreachable(result: FinishedRun, name: str) -> Harm | None:
     """Report a service, or some of its replicas, to which clients have no route at the end."""
-    history = result.history_with_routes
+    is_undecided = convergence_verdict(result).state is UNKNOWN
+    history = result.history if is_undecided and result.cluster.spec.gossip else result.history_with_routes
     missing, seen = shortfall(history, name, history.end, View.REACHABLE), history.unreachable[name]
     statuses = [group.status for group in missing.groups if _lacks_route(history, group.status)] if missing else []
     status = next(iter(statuses), None)
@@ -162,8 +163,8 @@ def _unreachable(result: FinishedRun, name: str) -> Harm | None:
     since = seen.down_periods[-1].since if seen.ends_down else max(seen.outages[-1].since, status.event.at)
     faults = [status.event.seq]
     if status.obstacle.awaits_gossip and status.obstacle is not Obstacle.GOSSIP_BLOCKED:
-        if convergence_verdict(result).state is UNKNOWN:
-            return None  # the forecast lacks the nodes that have yet to start their gossip
+        if is_undecided:
+            return None  # a forecast would lack the nodes that have yet to start their gossip
         faults += [action.seq for action in history.entries.actions]
     doubt = doubt_from_faults(history, faults)
     if doubt and (result.scenario.has_rates or not seen.ends_down):
