@@ -199,13 +199,14 @@ class ScenarioItem(pytest.Item):
         self.keywords[_KEYWORD] = True
 
     def _run(self) -> SuiteRun:
+        from swarmsim.runner.causes import MAX_EVENTS
         from .scenario.run_spec import RunSpec
         from .tools.suite.components import take_idle
         from .tools.suite.runs import run_one
 
         components = self.config.getoption("--swarmsim-component")
         spec = RunSpec(_display_path(self.path, self.config)).adding(with_component=components)
-        record = run_one(spec, self.seed, self.config.getoption("--swarmsim-strict"), with_causes=True)
+        record = run_one(spec, self.seed, self.config.getoption("--swarmsim-strict"), events_for_causes=MAX_EVENTS)
         if components and any(isinstance(item, ScenarioItem) and item.path != self.path for item in self.session.items):
             take_idle(record, components)
             if record.idle is not None:

@@ -35,8 +35,8 @@ if TYPE_CHECKING:
 #: The SimPy events of all repetitions of a run: 25 runs of six nodes for four minutes. `why` may take 40 times as many.
 MAX_EVENTS = 260_000
 MAX_EVENTS_OF_WHY = 40 * MAX_EVENTS
-#: The events that are left for all failures after the first. Many of them need no repetition of their own.
-MAX_FURTHER_EVENTS = MAX_EVENTS // 4
+#: The events that are left for a file's failures after the first. Many of them need no repetition of their own.
+MAX_FURTHER_EVENTS = MAX_EVENTS // 6
 #: A cause is tested with this many failing seeds, which are the run's own and some of the next `SEEDS_TRIED`.
 SEEDS_WANTED, SEEDS_TRIED = 3, 10
 #: If the verdict passes with one of those seeds, a removal is more likely to help by luck.

@@ -114,7 +114,7 @@ CAUSE_RULES = """\
 Sets of entries are tried only if no single one helps. A removal must help with the run's own seed, and with another
 failing seed if the next ten have any. Only `--all`, `why`, JSON and Python show every result.
 
-The work is limited, and the failures after the first share a quarter of that limit.
+The work is limited, and a file's failures after the first get only a sixth of that limit.
 If the search gives up, `--all` prints a `why` command that tries for longer. A run with a crash point or your own
 program gets no tested cause, nor does a file of the regression suite under `test`."""
 

@@ -24,6 +24,7 @@ from swarmsim.analysis.history.long_runs import is_long, lowest_uptime
 from swarmsim.api.values import UNITS
 from swarmsim.components.loader import is_error_of_component
 from swarmsim.runner.batch.parallel_map import ParallelMap
+from swarmsim.runner.causes import MAX_EVENTS, MAX_FURTHER_EVENTS, CauseSearch, KnownTrials
 from swarmsim.runner.description import may_lose_routes
 from swarmsim.runner.gc_tuning import collect_finished_run
 from swarmsim.runner.result import Result
@@ -40,7 +41,6 @@ from .rule_groups import failures_of, shown_in_full
 from .rules import Rule, broken_invariant, own_rule
 
 if TYPE_CHECKING:
-    from swarmsim.runner.causes import KnownTrials
     from ..scripts.runs import CommandRunner
 
 NOT_RUN = "it lasts for hours and was not run, because this component needs every heartbeat"
@@ -60,12 +60,12 @@ def run_one(
     load: Callable[[RunSpec], Scenario] = RunSpec.load,
     with_digest: bool = True,
     twice: bool = False,
-    with_causes: bool = False,
+    events_for_causes: int = 0,
 ) -> SuiteRun:
     """Run one file with one seed. Even a bug in swarmsim yields a record, so that the other files still run.
 
     A spec with a script needs the `stop_file` of the suite. `with_routes` also measures the time unreachable.
-    `twice` repeats the run of a script even if it passes. `with_causes` tests the cause of each FAIL.
+    `twice` repeats the run of a script even if it passes. `events_for_causes` may be spent on the causes of a FAIL.
     """
     started = time.perf_counter()
     scenario = None
@@ -85,10 +85,9 @@ def run_one(
                 record.idle = _idle_components(result)
             else:
                 # A file of the suite, which has its own rule, exists to try its entries.
-                if with_causes and own_rule(result) is None and (names := result.testable_failures):
-                    from swarmsim.runner.causes import CauseSearch
-
-                    result.tested_causes = CauseSearch(result).causes_of(names, _known_trials(result.scenario, strict))
+                if events_for_causes and own_rule(result) is None and (names := result.testable_failures):
+                    search = CauseSearch(result, events_for_causes)
+                    result.tested_causes = search.causes_of(names, _known_trials(result.scenario, strict))
                 record = _make_record(spec, result, use_mutants, with_digest)
     except Exception as error:
         record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
@@ -262,16 +261,12 @@ def add_rules(reports: list[FileReport], jobs: int | None) -> None:
 
 
 def _can_repeat_with_invariants(result: Result) -> bool:
-    from swarmsim.runner.causes import MAX_EVENTS
-
     if result.scenario.by_invariants or result.scenario.restores_state:  # with invariants, nothing is restored
         return False
     return bool(result.testable_failures) and result.sim_events <= 2 * MAX_EVENTS
 
 
 def _rule_by_repetition(job: tuple[RunSpec, int]) -> Rule | None:
-    from swarmsim.runner.causes import CauseSearch
-
     spec, seed = job
     collect_finished_run()
     try:
@@ -286,15 +281,16 @@ def add_causes(reports: list[FileReport], jobs: int | None) -> None:
     records = [record for record in shown if record.blocks and record.state == "FAIL" and not record.spec.script]
     if not records:
         return
-    items = [(record.spec, record.seed, record.strict) for record in records]
+    first = {record.file: record for record in reversed(records)}
+    items = [(r.spec, r.seed, r.strict, MAX_EVENTS if r is first[r.file] else MAX_FURTHER_EVENTS) for r in records]
     loaders = [record.spec.load for record in records]
     explained = ParallelMap(_blocks_with_causes, items, lambda _: (), jobs, prepare=_forget_loaded, loaders=loaders)
     for record, blocks in zip(records, explained, strict=True):
         record.blocks = blocks or record.blocks
 
 
-def _blocks_with_causes(job: tuple[RunSpec, int, bool]) -> tuple[str, ...]:
-    return run_one(*job, load=_load_once, with_digest=False, with_causes=True).blocks
+def _blocks_with_causes(job: tuple[RunSpec, int, bool, int]) -> tuple[str, ...]:
+    return run_one(*job[:3], load=_load_once, with_digest=False, events_for_causes=job[3]).blocks
 
 
 def _run_jobs(

@@ -11,7 +11,6 @@ import pytest
 from swarmsim.analysis.judging.catalog import invariant_groups
 from swarmsim.components import Dispatcher
 from swarmsim.components.loader import name_of
-from swarmsim.runner import causes
 from swarmsim.scenario.run_spec import RunSpec
 from swarmsim.swarm.manager.controlapi.services import ServicesApi
 from swarmsim.swarm.manager.orchestrator.restart import RestartSupervisor
@@ -171,7 +170,7 @@ def test_a_run_beyond_the_limit_is_not_repeated(monkeypatch: pytest.MonkeyPatch,
     write(spec.file, TOO_HASTY)
     assert run_one(spec, 1).can_repeat_with_invariants
 
-    monkeypatch.setattr(causes, "MAX_EVENTS", 10)
+    monkeypatch.setattr("swarmsim.tools.suite.runs.MAX_EVENTS", 10)
 
     assert not run_one(spec, 1).can_repeat_with_invariants
 
