@@ -199,7 +199,7 @@ class ScenarioItem(pytest.Item):
         self.keywords[_KEYWORD] = True
 
     def _run(self) -> SuiteRun:
-        from swarmsim.runner.causes import MAX_EVENTS
+        from .runner.causes import MAX_EVENTS
         from .scenario.run_spec import RunSpec
         from .tools.suite.components import take_idle
         from .tools.suite.runs import run_one

@@ -170,6 +170,8 @@ class Result:
     @cached_property
     def history_with_routes(self) -> History:
         """The history that says which routes gossip will not restore. That can take a repetition of the run."""
+        from swarmsim.analysis.judging.collect import convergence_verdict
+
         scenario, history = self.scenario, self.history
         if self.runner is None or self.why_ended == ENDED_BY_CALLBACK:
             return history
@@ -178,7 +180,7 @@ class Result:
         else:  # a run with invariants or a `duration` has no forecast of its own
             is_forecast = self.observer is None and scenario.duration is None
             must_repeat = not is_forecast and any(ends_awaiting_gossip(history, name) for name in history.downtime)
-        if not must_repeat:
+        if not must_repeat or (self.cluster.spec.gossip and convergence_verdict(self).state == "UNKNOWN"):
             return history
         components = tuple(kind for kind in scenario.components if not issubclass(kind, Invariant))
         plain = scenario.copy_with(by_invariants=False, compares=False, components=components)

@@ -153,8 +153,7 @@ def _awaited_crash(history: History, name: str) -> Harm | None:
 
 def _unreachable(result: FinishedRun, name: str) -> Harm | None:
     """Report a service, or some of its replicas, to which clients have no route at the end."""
-    is_undecided = convergence_verdict(result).state is UNKNOWN
-    history = result.history if is_undecided and result.cluster.spec.gossip else result.history_with_routes
+    history = result.history_with_routes
     missing, seen = shortfall(history, name, history.end, View.REACHABLE), history.unreachable[name]
     statuses = [group.status for group in missing.groups if _lacks_route(history, group.status)] if missing else []
     status = next(iter(statuses), None)
@@ -163,7 +162,7 @@ def _unreachable(result: FinishedRun, name: str) -> Harm | None:
     since = seen.down_periods[-1].since if seen.ends_down else max(seen.outages[-1].since, status.event.at)
     faults = [status.event.seq]
     if status.obstacle.awaits_gossip and status.obstacle is not Obstacle.GOSSIP_BLOCKED:
-        if is_undecided:
+        if convergence_verdict(result).state is UNKNOWN:
             return None  # a forecast would lack the nodes that have yet to start their gossip
         faults += [action.seq for action in history.entries.actions]
     doubt = doubt_from_faults(history, faults)
