@@ -80,7 +80,7 @@ def _is_being_withdrawn(history: History, period: Period) -> bool:
     return any(times[0] <= period.since and period.until <= times[-1] for times in drops.values())
 
 
-@pytest.mark.parametrize("seed", CASES)
+@pytest.mark.parametrize("seed", [pytest.param(20827020, id="a second loss after the deadline"), *CASES])
 def test_a_fail_names_the_main_cause_of_its_first_outage(seed: int) -> None:
     names = ["web", "db"]
     case = ordinary_case(seed, expect=[{"service": name, "restored_within": "1ms"} for name in names])
@@ -94,7 +94,8 @@ def test_a_fail_names_the_main_cause_of_its_first_outage(seed: int) -> None:
             for node in outage.nodes:
                 own = [(verb, entry) for verb in verbs for entry in case["timeline"] if entry.get(verb) == node]
                 if not any(f"`{verb} {node}" in " ".join(verdict.explanation.sentences) for verb, _ in own):
-                    assert max(int(entry["at"][:-1]) * SECOND for _, entry in own) > verdict.deadline
+                    began = max(int(entry["at"][:-1]) * SECOND for _, entry in own)
+                    assert (outage.down_since if 0 < outage.down < SECOND else began) > verdict.deadline
                     exceptions.count("after-deadline")
 
 

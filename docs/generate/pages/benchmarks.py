@@ -41,9 +41,8 @@ def page() -> Iterator[str]:
         "measures the sections from Runs to Sweeps, and the others state their own methods."
     )
     yield (
-        "Times were measured on two cores of an AMD EPYC, with conda-forge's Python 3.15. Sections that name an\n"
-        "Intel Xeon were measured on a machine that is about half as fast. The hosts are shared, so seconds can vary\n"
-        "by a factor of two."
+        "Times were measured on two cores of an AMD EPYC, with conda-forge's Python 3.15. A section that names\n"
+        "another processor is not comparable with the rest. The hosts are shared, so seconds can vary by a factor of two."
     )
     yield table(("term", "meaning"), TERMS.items())
     previous = ""

@@ -126,6 +126,7 @@ task then waits for the restart delay, which it otherwise skips. Three quarters 
   `never-announced`: without any fault, gossip can miss the caller's node for a minute, and only requests see that.
 - A FAIL of `restored_within` names the faults that a result's `outages` give as the cause of the first outage. The
   exception is `after-deadline`: a fault that begins after the deadline cannot explain the FAIL, and need not be named.
+  Nor need one that only then takes the last replica, for less than a second.
 - `reachability` is what the leader's API answers.
 - No design meets a target of `sweep` while `survive` has an error about its data.
 - With the same nodes and seed, `plan NEW --from OLD` finds the harm that `run OLD --deploy NEW` adds to that of `OLD`.
