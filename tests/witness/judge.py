@@ -137,8 +137,8 @@ def _later_entries(expect: Keys, seen: Observed, after: int) -> tuple[int, list[
 def _has_new_cause(expect: Keys, seen: Observed, after: int, start: int) -> bool:
     """Return whether an entry after `after` explains the outage that begins at `start`.
 
-    That is certain if a fault begins just then, while no earlier fault is active, no task is being stopped and
-    no replica is missing.
+    That is certain if a fault begins just then, while no earlier fault is active, no earlier drain awaits its answer,
+    no task is being stopped and no replica is missing.
     """
     if not _excused(expect, seen, after, start):
         return False
@@ -146,7 +146,8 @@ def _has_new_cause(expect: Keys, seen: Observed, after: int, start: int) -> bool
         return True
     faults = [entry for entry in seen.entries.values() if _is(entry, *FAULTS) and entry.began is not None]
     is_sudden = any(entry.began == start for entry in faults)
-    is_overlapping = any(entry.began <= after and (entry.ended or start) >= start for entry in faults)
+    drains = [entry for entry in seen.entries.values() if _is(entry, "drain") and entry.began is not None]
+    is_overlapping = any(entry.began <= after and (entry.ended or start) >= start for entry in (*faults, *drains))
     tasks = [task for task in seen.at(start - 1).store.tasks if task.state not in FINISHED]
     if "within" not in expect:  # the time in which a node was away can divide an outage
         is_overlapping |= any(since < start < until for since, until in restored.spans(expect, seen))

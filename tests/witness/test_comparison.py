@@ -34,10 +34,12 @@ def answers_of(seed: int) -> list[Answer]:
 
 #: A later entry begins in the same microsecond as a crash loop that the exits of a needed service keep up.
 LOOP_OF_A_NEED = pytest.param(20826026, marks=pytest.mark.nightly)
+#: A later fault takes a replica that an earlier drain, which still waits for a leader, would have stopped.
+UNANSWERED_DRAIN = pytest.param(20827080, marks=pytest.mark.nightly)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [*nightly.first(SAMPLE_SIZE, MORE_SEEDS), LOOP_OF_A_NEED])
+@pytest.mark.parametrize("seed", [*nightly.first(SAMPLE_SIZE, MORE_SEEDS), LOOP_OF_A_NEED, UNANSWERED_DRAIN])
 def test_both_judges_agree_on_generated_scenarios(seed: int) -> None:
     assert disagreements(seed, answers_of(seed)) == []
 

@@ -42,7 +42,8 @@ def page() -> Iterator[str]:
     )
     yield (
         "Times were measured on two cores of an AMD EPYC, with conda-forge's Python 3.15. A section that names\n"
-        "another processor is not comparable with the rest. The hosts are shared, so seconds can vary by a factor of two."
+        "another processor is not comparable with the rest. The hosts are shared, so seconds can vary by a factor\n"
+        "of two."
     )
     yield table(("term", "meaning"), TERMS.items())
     previous = ""

@@ -1,7 +1,7 @@
 # Rule:   A follower forwards a command to the leader, and sends it to the next leader if it cannot connect.
 # Source: SwarmKit manager/state/raft/raft.go, LeaderConn; SwarmKit api/control.pb.go, pollNewLeaderConn
 checks: all
-cluster: {managers: 3, swarm: {election_tick: 4}}
+cluster: {managers: 3, raft: {election: 3s..6s, heartbeat: 1s, tick: clock}}  # so that split votes are rare
 services:
   www: {image: app:1}
 timeline:
