@@ -128,3 +128,13 @@ def test_limits_that_exceed_a_node_after_a_failure_are_one_warning(limit: str, c
 
     warnings = [text for text in out.data["warnings"] if "add up to 6GiB, and it has 4GiB" in text]
     assert (out.code, len(warnings), len(out.data["warnings"])) == (0, count, count)
+
+
+def test_two_databases_with_one_volume_get_no_fix_that_brings_them_together(survive: Survive) -> None:
+    database = {"image": "postgres:16", "volumes": ["store:/var/lib/postgresql/data"]}
+
+    out = survive({"orders": database, "users": database}, f"{SMALL} --failure gone:w1")
+
+    [fixes] = (str(finding["fixes"]) for (cause, _), finding in out.findings.items() if cause == "empty-volume")
+    assert "a volume of its own" in fixes
+    assert "constraints" not in fixes and "shared storage" not in fixes
