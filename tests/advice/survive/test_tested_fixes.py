@@ -84,8 +84,13 @@ def test_the_fixes_of_a_large_stack_share_their_runs(survive: Survive, monkeypat
 def test_the_short_report_tests_only_the_fixes_that_it_shows(
     command: Command, survive: Survive, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The databases share a volume, so their fixes cannot share a run. Each fix has a trade-off of its own."""
-    stack = write_stack({f"db{n}": DATABASE | {"x-sim": {"start": f"{n + 1}0s"}} for n in range(8)})
+    """The databases need the same service, so their fixes cannot share a run. Each fix has a trade-off of its own."""
+    volumes = {f"db{n}": {"volumes": [f"db{n}:/var/lib/postgresql/data"]} for n in range(8)}
+    services = {
+        name: DATABASE | own | {"x-sim": {"start": f"{n + 1}0s", "needs": {"api": "fail"}}}
+        for n, (name, own) in enumerate(volumes.items())
+    }
+    stack = write_stack(services | {"api": {"deploy": {"mode": "global"}}}, volumes={name: {} for name in volumes})
     options = "--managers 1 --workers 1 --failure gone:w1"
     tested, survey = [], Bench.survey
     monkeypatch.setattr(Bench, "survey", lambda *arguments: tested.extend(arguments[1]) or survey(*arguments))
