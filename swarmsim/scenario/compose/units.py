@@ -187,31 +187,17 @@ _SPACE = " \t\r\n"
 
 def _read_argument(text: str, i: int) -> tuple[str, int]:
     """Read the argument that starts at index `i`. Return it and the index after it."""
-    word = ""
-    while i < len(text) and text[i] not in _SPACE:
-        if text[i] in "\"'":
-            part, i = _read_quoted(text, i)
-            word += part
-            continue
-        if text[i] == "\\":
-            i += 1
-            if i == len(text):
-                raise ValueError("EOF found after escape character")
-        word += text[i]
+    word, open_quote = "", ""
+    while i < len(text) and (open_quote or text[i] not in _SPACE):
+        if text[i] in (open_quote or "\"'"):
+            open_quote = "" if open_quote else text[i]
+        else:
+            if text[i] == "\\" and open_quote != "'":
+                i += 1
+                if i == len(text):
+                    raise ValueError("EOF found after escape character")
+            word += text[i]
         i += 1
-    return word, i
-
-
-def _read_quoted(text: str, i: int) -> tuple[str, int]:
-    quote, word = text[i], ""
-    i += 1
-    while i < len(text) and text[i] != quote:
-        if quote == '"' and text[i] == "\\":
-            i += 1
-            if i == len(text):
-                raise ValueError("EOF found after escape character")
-        word += text[i]
-        i += 1
-    if i == len(text):
+    if open_quote:
         raise ValueError("EOF found when expecting closing quote")
-    return word, i + 1
+    return word, i
