@@ -34,7 +34,7 @@ def stack_loses_its_leader() -> None:
 
 
 def seed_of_test() -> None:
-    assert run_one(RunSpec("worker-crash"), 1, with_digest=False).state == "PASS"
+    assert run_one(RunSpec("worker-crash"), 1, for_json=False).state == "PASS"
 
 
 def generated_runs() -> None:

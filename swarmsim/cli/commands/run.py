@@ -146,7 +146,7 @@ def run(
         from swarmsim.runner.batch.record import RunRecord
 
         warnings = {spec.file: [unused.warning for unused in result.unused]}
-        outputs.write_junit([RunRecord.of(spec, result, with_digest=False, with_blocks=True)], warnings)
+        outputs.write_junit([RunRecord.of(spec, result, for_json=False, with_blocks=True)], warnings)
     if why:
         _print_explanations(result, why)
     if pipeline:

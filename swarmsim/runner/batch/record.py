@@ -53,11 +53,11 @@ class RunRecord:
 
     @classmethod
     def of(
-        cls, spec: RunSpec, result: Result, *, with_digest: bool = True, with_blocks: bool = False, **extra: Any
+        cls, spec: RunSpec, result: Result, *, for_json: bool = True, with_blocks: bool = False, **extra: Any
     ) -> Self:
         """Create the record of a finished run. `extra` holds the fields of a subclass.
 
-        `with_digest` also adds the other facts that only JSON reports have.
+        `for_json` adds the digest and the other facts that only JSON reports have.
         """
         reasons = [verdict_line(verdict) for verdict in result.verdicts if verdict.state != "PASS"]
         fields: dict[str, Any] = {}
@@ -75,7 +75,7 @@ class RunRecord:
             from swarmsim.analysis.report.page import replay_notes
 
             reasons += replay_notes(result)
-        if with_digest:
+        if for_json:
             from swarmsim.analysis.report.uptimes import entry_points_to_json  # `--help` must not import the analysis
 
             entry_points = list(entry_points_to_json(result.history, result.scenario.stack.short_name))

@@ -58,7 +58,7 @@ def run_one(
     stop: Path | None = None,
     with_routes: bool = False,
     load: Callable[[RunSpec], Scenario] = RunSpec.load,
-    with_digest: bool = True,
+    for_json: bool = True,
     twice: bool = False,
     events_for_causes: int = 0,
 ) -> SuiteRun:
@@ -88,7 +88,7 @@ def run_one(
                 if events_for_causes and own_rule(result) is None and (names := result.testable_failures):
                     search = CauseSearch(result, events_for_causes)
                     result.tested_causes = search.causes_of(names, _known_trials(result.scenario, strict))
-                record = _make_record(spec, result, use_mutants, with_digest)
+                record = _make_record(spec, result, use_mutants, for_json)
     except Exception as error:
         record = SuiteRun.of_error(spec, -1 if seed is None else seed, error, strict=strict)
         record.is_component_error = scenario is not None and is_error_of_component(error, scenario.components)
@@ -165,13 +165,13 @@ def _idle_components(result: Result) -> tuple[Unused, ...]:
     return tuple(item for item in result.unused_in_run if item.kind == COMPONENT)
 
 
-def _make_record(spec: RunSpec, alone: Result, use_mutants: bool, with_digest: bool = True) -> SuiteRun:
+def _make_record(spec: RunSpec, alone: Result, use_mutants: bool, for_json: bool = True) -> SuiteRun:
     result = alone.as_if_tested()
     history, short_name = result.history, result.scenario.stack.short_name
-    record = SuiteRun.of(spec, result, with_digest=with_digest, with_blocks=True, longest_outage=history.longest_outage)
+    record = SuiteRun.of(spec, result, for_json=for_json, with_blocks=True, longest_outage=history.longest_outage)
     for verdict in alone.untested:
         only = alone.as_if_tested(still=[verdict.name])
-        untested = SuiteRun.of(spec, only, with_digest=False, with_blocks=True, conclusion=conclude(only))
+        untested = SuiteRun.of(spec, only, for_json=False, with_blocks=True, conclusion=conclude(only))
         record.untested[verdict.name] = untested
     record.idle = _idle_components(result)
     record.assumed_cluster = describe_assumed_cluster(result.scenario)
@@ -290,7 +290,7 @@ def add_causes(reports: list[FileReport], jobs: int | None) -> None:
 
 
 def _blocks_with_causes(job: tuple[RunSpec, int, bool, int]) -> tuple[str, ...]:
-    return run_one(*job[:3], load=_load_once, with_digest=False, events_for_causes=job[3]).blocks
+    return run_one(*job[:3], load=_load_once, for_json=False, events_for_causes=job[3]).blocks
 
 
 def _run_jobs(
@@ -321,7 +321,7 @@ def _run_job(strict: bool, use_mutants: bool, stop: Path | None, job: _Job, for_
             stop=stop,
             with_routes=for_json,
             load=load,
-            with_digest=twice or for_json,
+            for_json=twice or for_json,
             twice=twice,
         )
     if twice and record.digest and not spec.script:  # a run without a digest has already reported an error
