@@ -86,8 +86,8 @@ def describe_application(result: RunResult, specs: WrittenSpecs) -> Application:
 
 
 def _has_fixed_clients(result: RunResult, name: str) -> bool:
-    spec = result.history.services.by_name[name].event
-    can_move = spec is not None and spec.mode == "replicated" and spec.has_host_port and not spec.ports
+    service = result.history.services.by_name[name]
+    can_move = service.mode == "replicated" and any(write.event.has_host_port for write in service.events)
     return can_move and not result.stored_specs.accepts(name, 0, [Cause.PORT_MOVES])
 
 

@@ -82,7 +82,7 @@ class Application(NamedTuple):
     all_starts_without_data: Mapping[str, list[Micros]] = {}  # by service, however little the data matters
     changing_needs: Mapping[str, list[str]] = {}  # by service: what is on its path in only some of the stack files
     servers: tuple[str, ...] = ()  # the services that are known not to be meant to end
-    host_ports: tuple[str, ...] = ()  # the services whose ports are all in host mode, and whose clients do not follow
+    host_ports: tuple[str, ...] = ()  # the services that have had a port in host mode, and whose clients do not follow
 
     def with_unnamed_stores(self, path: RequestPath) -> RequestPath:
         """Add the stores that the path may need. A store's own port needs no other store."""

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 from pydantic import TypeAdapter
 
+import swarmsim
 from swarmsim.advice.impact.quorums import quorums
 from swarmsim.advice.impact.services import impacts
 from swarmsim.analysis.checks.uptime_summary import assumptions
@@ -163,6 +164,18 @@ def test_a_host_port_is_up_only_on_its_first_nodes(replicas: int, percent: float
     result = run({"web": web}, crash("node running web.1"), workers=3)
 
     assert result.entry_point_uptime == {"port 80": pytest.approx(percent, abs=0.01)}
+
+
+@pytest.mark.parametrize(("before", "after", "percent"), [(PORT, HOST_PORT, 99.98), (HOST_PORT, PORT, 54.16)])
+def test_a_move_counts_only_while_the_port_is_in_host_mode(before: Data, after: Data, percent: float) -> None:
+    write("old.yml", {"web": before | {"deploy": ON_WORKERS}})
+    write("new.yml", {"web": after | on("w2")})
+    timeline = [crash("node running web.1"), {"at": "12h", "deploy": "new.yml"}]
+    cluster = {"managers": 3, "workers": 2}
+
+    result = swarmsim.run(swarmsim.Scenario(cluster=cluster, stack="old.yml", timeline=timeline, duration="1d"))
+
+    assert result.entry_point_uptime == {"port 80": pytest.approx(percent, abs=0.03)}
 
 
 @pytest.mark.parametrize(

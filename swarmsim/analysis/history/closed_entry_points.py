@@ -10,7 +10,7 @@ from swarmsim.trace.application import PathStep, RequestPath
 from . import History
 from .paths import intersection, path_down, service_down
 from .reasons import View
-from .step_function import FOREVER, Period, StepFunction, merge_periods, subtract_periods
+from .step_function import Period, StepFunction, merge_periods, subtract_periods
 
 
 def closed_periods(history: History, path: RequestPath) -> list[Period]:
@@ -28,17 +28,22 @@ def closed_periods(history: History, path: RequestPath) -> list[Period]:
 def moved_periods(history: History, path: RequestPath, name: str) -> list[Period]:
     """Return the periods in which a port in host mode was on none of the nodes that its clients know.
 
-    Those are the first nodes that ran the service, one for each replica. The result is empty if it never moved.
+    Those are the first nodes that ran the service in that mode, one for each replica.
     """
     if not (path.ports and name in path.steps[0].services and name in history.application.host_ports):
         return []
-    service = history.services.by_name[name]
-    nodes = list(dict.fromkeys(change.node for change in service.running_changes))
-    known = nodes[: max(service.desired.values)]
-    tasks = (task for task in history.replicas.of(name).tasks if task.node in known)
-    spans = (span for task in tasks for span in task.status.spans(0, FOREVER))
-    up = merge_periods(Period(a, b) for a, b, status in spans if status and status.reason in View.AVAILABLE.value)
-    return list(subtract_periods([Period(up[0].since, history.end)], up)) if up and known != nodes else []
+    service, tasks = history.services.by_name[name], history.replicas.of(name).tasks
+    on_host, moved = StepFunction(False), list[Period]()
+    for write in service.events:
+        on_host.put(write.at, write.event.has_host_port and not write.event.ports)
+    for since, until, is_on_host in on_host.spans(0, history.end):
+        spans = ((task.node, *span) for task in tasks for span in task.status.spans(since, until))
+        up = sorted((a, b, node) for node, a, b, status in spans if status and status.reason in View.AVAILABLE.value)
+        unknown = list(dict.fromkeys(node for *_, node in up))[max(service.desired.values) :]
+        if is_on_host and unknown:
+            reached = merge_periods(Period(a, b) for a, b, node in up if node not in unknown)
+            moved += subtract_periods([Period(up[0][0], until)], reached)
+    return moved
 
 
 def _open_periods(history: History, path: RequestPath, address: str) -> list[Period]:

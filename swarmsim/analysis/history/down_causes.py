@@ -179,11 +179,11 @@ def _path_causes(history: History, path: RequestPath) -> Causes:
             if own:
                 parts.extend(_service_parts(history, name, own))
             unexplained = list(subtract_periods(unexplained, own))
-    for closed in closed_periods(history, path):
+    for closed in (all_closed := closed_periods(history, path)):
         cause = _cause_of_closing(history, path, closed.since)
         parts += [(period, cause) for period in clip_periods(unexplained, closed)]
-    unexplained = list(subtract_periods(unexplained, closed_periods(history, path)))
-    for name in path.steps[0].services:
+    unexplained = list(subtract_periods(unexplained, all_closed))
+    for name in (name for name in path.steps[0].services if name in history.application.host_ports):
         losses = {loss.at: loss for loss in history.replicas.of(name).losses[View.AVAILABLE]}
         for away in moved_periods(history, path, name):
             cause = DownCause(entry_of_loss(history, losses[away.since]) if away.since in losses else None, "moved")
