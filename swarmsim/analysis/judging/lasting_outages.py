@@ -3,12 +3,12 @@
 from collections.abc import Iterable, Iterator
 
 from swarmsim.api.findings import Cause
+from swarmsim.api.states import NodeState
 from swarmsim.api.values import format_duration
-from swarmsim.errors import EXPIRED
 from swarmsim.text import capitalize_first, count_of, format_seconds
-from swarmsim.trace.events import ContainerExited, FaultStarted, NodeStopped, OutOfMemory
+from swarmsim.trace.events import ContainerExited, FaultStarted, OutOfMemory
 from swarmsim.trace.routes import VIRTUAL_IP_ADVICE, Obstacle
-from ..checks import UNKNOWN
+from ..checks import FAIL, UNKNOWN
 from ..checks.expectations.cause_texts import describe_stalled_leader, shorten_error
 from ..checks.harms import Harm, HarmKind
 from ..history import History, View
@@ -19,6 +19,7 @@ from ..history.missing import describe_missing, shortfall
 from ..history.reasons import ON_A_LOST_NODE, UNDER_WAY, Reason, Status
 from ..history.settings import restart_limit
 from ..history.step_function import FOREVER, Period
+from ..invariants.limitations.nodes import REJOIN
 from ..invariants.result import FinishedRun
 from .collect import convergence_verdict
 
@@ -54,13 +55,16 @@ def stalled_leader(result: FinishedRun) -> Iterator[Harm]:
 
 def nodes_that_stay_down(result: FinishedRun) -> Iterator[Harm]:
     """Report a node that is on again, but that only an operator can bring back into the swarm."""
-    for name, stop in {each.event.node: each for each in result.trace.of(NodeStopped)}.items():
-        node = result.cluster.nodes[name]
-        has_expired = node.error is not None and node.error.text == EXPIRED and node.has_given_up
-        if node.host.up and (node.is_locked or has_expired) and convergence_verdict(result).passed:
+    history = result.history
+    for name, node in result.cluster.nodes.items():
+        if not node.host.up or not (node.is_locked or node.has_expired(history.end)):
+            continue
+        listed = history.nodes.by_name[name].state
+        is_absent = listed.now is not None and (node.has_given_up or listed.now is not NodeState.READY)
+        if is_absent and name not in history.partitions.now.cut_off and convergence_verdict(result).state is not FAIL:
             fact = f"{name} is on, but stays {'locked' if node.is_locked else 'out, as its certificate has expired'}"
-            advice = "Unlock it" if node.is_locked else "Let it leave, remove it, and join it again"
-            yield Harm(HarmKind.NODE, "", fact, stop.at, advice=advice, other=name)
+            advice = "Unlock it" if node.is_locked else REJOIN.removesuffix(".")
+            yield Harm(HarmKind.NODE, "", fact, listed.times[-1], advice=advice, other=name)
 
 
 def doubt_from_faults(history: History, seqs: Iterable[int]) -> str:

@@ -13,7 +13,7 @@ from swarmsim.api.messages import LeaveSwarm, UnlockKey
 from swarmsim.api.objects import EncryptionKey, NodeDescription, Task
 from swarmsim.api.specs import ClusterSpec
 from swarmsim.api.states import NodeRole
-from swarmsim.errors import LOCKED, ApiError, EngineError
+from swarmsim.errors import EXPIRED, LOCKED, ApiError, EngineError
 from swarmsim.machine import Address, Micros, Outbox
 from swarmsim.swarm.agent.agent import Agent, PreformedSession
 from swarmsim.swarm.agent.session import FirstSessionTracker, Remotes
@@ -182,6 +182,11 @@ class SwarmNode:
     def has_given_up(self) -> bool:
         """True if the node stopped with an error and the engine will not restart it."""
         return self.error is not None and not self.host.drivers.keys() & {"node", "noderunner"}
+
+    def has_expired(self, now: Micros) -> bool:
+        """Return whether the node's certificate has expired, so that it refused to start or the managers refuse it."""
+        was_refused = self.has_given_up and self.error is not None and self.error.text == EXPIRED
+        return self.identity is not None and (was_refused or 0 < self.identity.valid[1] < now)
 
     def unlock(self, key: str, cause: int) -> None:
         """Run `docker swarm unlock` (daemon/cluster/swarm.go `UnlockSwarm`). Raise `EngineError` if it fails."""

@@ -455,6 +455,11 @@ REBOOT = {"at": "10s", "crash": "m2", "for": "10s"}
         (LOCKED | {"expect": [{"node": "m2", "state": "down", "at": "40s"}]}, [REBOOT], "FAIL"),
         (EXPIRING, [REBOOT | {"for": "3h"}], "FAIL"),
         (EXPIRING, [REBOOT], "PASS"),
+        (EXPIRING, [{"at": "10s", "partition": "m2", "for": "3h"}], "FAIL"),
+        (EXPIRING, [{"at": "10s", "partition": "m2", "for": "10m"}], "PASS"),
+        (EXPIRING | {"duration": "3h"}, [{"at": "10s", "partition": "m2"}], "PASS"),
+        (LOCKED | {"duration": "22s"}, [REBOOT], "FAIL"),
+        (LOCKED, [REBOOT, {"at": "40s", "demote": "m2"}, {"at": "80s", "remove_node": "m2"}], "PASS"),
     ],
 )
 def test_a_node_that_is_on_but_cannot_return_is_harm(keys: Keys, timeline: list[Keys], state: str) -> None:

@@ -12,7 +12,6 @@ from swarmsim.analysis.checks.convergence import roles, slots
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.api.states import NodeRole, NodeState
 from swarmsim.api.values import Micros
-from swarmsim.errors import EXPIRED
 from swarmsim.swarm.gossip.swim import Gossip
 from swarmsim.swarm.raft.quorum import VoteResult, joint_vote
 from swarmsim.trace import events
@@ -144,12 +143,7 @@ def _is_locked(node: SwarmNode, run: RunSnapshot) -> bool:
 
 
 def _has_expired(node: SwarmNode, run: RunSnapshot) -> bool:
-    """Return whether the node's certificate has expired, so that it refused to start or the managers refuse it."""
-    if node.identity is None:
-        return False
-    _, expires_at = node.identity.valid
-    was_refused = node.error is not None and node.error.text == EXPIRED
-    return 0 < expires_at < run.at or (was_refused and node.has_given_up)
+    return node.has_expired(run.at)
 
 
 def _missed_new_root(node: SwarmNode, run: RunSnapshot) -> bool:
@@ -306,7 +300,7 @@ def _demotion_is_blocked(problem: Violation, run: RunSnapshot) -> bool:
 
 
 _RECOVER = "run `docker swarm init --force-new-cluster` on the running manager with the newest state"
-_REJOIN = "Run `docker swarm leave --force` on the node, demote it if it is a manager, remove it, and join it again."
+REJOIN = "Run `docker swarm leave --force` on the node, demote it if it is a manager, remove it, and join it again."
 
 LIMITATIONS = (
     Limitation(
@@ -333,7 +327,7 @@ LIMITATIONS = (
         "a new manager that is restarted before it receives the log never catches up, but counts for the quorum",
         "The node runs a manager with an empty log and is not joining. It is listed as Reachable, and may be Ready. "
         "Without its vote there may be no leader.",
-        f"{_REJOIN} If there is no leader, first {_RECOVER}.",
+        f"{REJOIN} If there is no leader, first {_RECOVER}.",
         derived_from("`JoinAndStart` in manager/state/raft/raft.go does not join again once a log exists"),
         _manager_has_no_log,
         observed_on=("28.2.2", "20.10.24"),
@@ -351,7 +345,7 @@ LIMITATIONS = (
         "manager-locked",
         "with autolock, a manager that restarts stays Down until it is unlocked",
         "The node's engine has restarted and waits for the unlock key.",
-        f"Run `docker swarm unlock` on the node. If the key is lost, {_REJOIN.lower()}",
+        f"Run `docker swarm unlock` on the node. If the key is lost, {REJOIN.lower()}",
         derived_from("`loadSecurityConfig` in node/node.go fails without the unlock key; Docker documents it"),
         _for_cut_off_node(_is_locked),
     ),
@@ -361,7 +355,7 @@ LIMITATIONS = (
         "The node's certificate has expired, or its engine refused to start because its clock said so. "
         "If it is a manager and no other manager runs, the whole swarm is affected.",
         "If the node's clock was wrong, correct it and restart the engine. Otherwise, if the swarm has a leader, "
-        f"{_REJOIN.lower()} If no manager can start, do not leave: that deletes the swarm's state. Back up "
+        f"{REJOIN.lower()} If no manager can start, do not leave: that deletes the swarm's state. Back up "
         "/var/lib/docker/swarm on one manager, move docker-state.json out of it, and restart the engine. Only then "
         "can you force a new cluster there, and not with autolock (`swarmsim run swarm-off-100-days`).",
         derived_from("`RenewTLSConfigNow` in ca/config.go needs a valid certificate to ask for the next one"),
@@ -373,7 +367,7 @@ LIMITATIONS = (
         "a node that has no session when a CA rotation ends keeps the old root, and cannot connect again",
         "The node has a certificate from the new root but trusts only the old one, and every manager has since "
         "renewed its certificate without the old root's signature. If the node is a manager, only the leader counts.",
-        f"Do not change roles or stop nodes during a rotation. To repair the node, {_REJOIN.lower()}",
+        f"Do not change roles or stop nodes during a rotation. To repair the node, {REJOIN.lower()}",
         derived_from("`hasIssuer` in ca/reconciler.go waits only for certificates; the root follows in a session"),
         _for_cut_off_node(_missed_new_root),
     ),
@@ -383,7 +377,7 @@ LIMITATIONS = (
         "The node ended before it was ready, because its manager could not join the Raft group or open its log, or "
         "because its clock was wrong. The engine has not been restarted since.",
         "Read the error in `docker info` on the node. Once the swarm has a leader, the disk has room and the clock is "
-        f"right, restart the engine. If the error stays, {_REJOIN.lower()}",
+        f"right, restart the engine. If the error stays, {REJOIN.lower()}",
         derived_from(
             "`handleNodeExit` in Docker's daemon/cluster/noderunner.go restarts only a node that has been ready"
         ),
@@ -393,7 +387,7 @@ LIMITATIONS = (
         "leader-unknown",
         "a manager cannot answer a leader that joined while it was away",
         "The leader is not in the node's member list, and the node knows no other member that it could ask.",
-        _REJOIN,
+        REJOIN,
         derived_from("`sendUnknownMessage` in manager/state/raft/transport/transport.go"),
         _for_cut_off_node(_does_not_know_the_leader),
         observed_on=("28.2.2",),
@@ -402,7 +396,7 @@ LIMITATIONS = (
         "demoted-before-joining",
         "a node that is demoted before its log made it a member never learns of its demotion",
         "The node runs a manager that is not a member of its own Raft group, and the swarm lists it as a worker.",
-        _REJOIN,
+        REJOIN,
         derived_from("a server that is not a voter asks for no votes, so no member tells it that it was removed"),
         _for_cut_off_node(_was_demoted_too_early),
         observed_on=("28.2.2",),
@@ -411,7 +405,7 @@ LIMITATIONS = (
         "known-managers-gone",
         "a node cannot reconnect when none of the managers that it knows is still a manager",
         "None of the addresses that the node remembers belongs to a running manager.",
-        f"{_REJOIN} Replace managers only while all nodes are up.",
+        f"{REJOIN} Replace managers only while all nodes are up.",
         derived_from("node/node.go learns of managers only through an open session"),
         _for_cut_off_node(_knows_no_manager),
         observed_on=("28.2.2",),
@@ -449,7 +443,7 @@ LIMITATIONS = (
         "a leader whose clock is ahead issues certificates that no other node accepts yet",
         "A clock was wrong, and the node's certificate is not valid yet. If that node is the leader or is needed "
         "for the quorum, the whole swarm is affected.",
-        f"Correct the clock and wait until the certificate is valid. If you cannot wait, {_REJOIN.lower()}",
+        f"Correct the clock and wait until the certificate is valid. If you cannot wait, {REJOIN.lower()}",
         derived_from("ca/certificates.go dates a certificate by the leader's clock"),
         _certificate_is_early,
     ),
@@ -457,7 +451,7 @@ LIMITATIONS = (
         "task-disowned",
         "after a forced new cluster, a node that reports a task now assigned elsewhere loses every session",
         "A new cluster was forced, it assigned one of the node's tasks to another node, and the node's sessions fail.",
-        _REJOIN,
+        REJOIN,
         derived_from("`UpdateTaskStatus` in manager/dispatcher/dispatcher.go refuses the whole report"),
         _reports_reassigned_task,
         observed_on=("28.2.2",),
@@ -467,7 +461,7 @@ LIMITATIONS = (
         "a demoted manager joins the Raft group again before it has a worker's certificate",
         "The node is a worker and a member of the Raft group, which it joined again with its manager's certificate. "
         "If such members are half of the group, the whole swarm is affected.",
-        f"{_REJOIN} Do not promote it: it would come back without its log. If there is no quorum, {_RECOVER}.",
+        f"{REJOIN} Do not promote it: it would come back without its log. If there is no quorum, {_RECOVER}.",
         derived_from("`superviseManager` in node/node.go starts the manager again after 32 s"),
         _demoted_manager_rejoined,
         observed_on=("28.2.2",),
