@@ -138,10 +138,6 @@ def _managers(run: RunSnapshot) -> set[str]:
     return {node.hostname for node in run.store.nodes.values() if node.role is NodeRole.MANAGER}
 
 
-def _is_locked(node: SwarmNode, run: RunSnapshot) -> bool:
-    return node.is_locked
-
-
 def _has_expired(node: SwarmNode, run: RunSnapshot) -> bool:
     return node.has_expired(run.at)
 
@@ -347,7 +343,7 @@ LIMITATIONS = (
         "The node's engine has restarted and waits for the unlock key.",
         f"Run `docker swarm unlock` on the node. If the key is lost, {REJOIN.lower()}",
         derived_from("`loadSecurityConfig` in node/node.go fails without the unlock key; Docker documents it"),
-        _for_cut_off_node(_is_locked),
+        _for_cut_off_node(lambda node, _: node.is_locked),
     ),
     Limitation(
         "certificate-expired",
