@@ -20,7 +20,7 @@ from ..history.downtime import time_at_lowest
 from ..history.endings import Ending, work_at_end
 from ..history.long_runs import is_long
 from ..history.requests import losses_by_service
-from ..history.step_function import FOREVER, period_at
+from ..history.step_function import FOREVER, Period, clip_periods, period_at
 
 MAX_KINDS = 2
 _JOB_ENDINGS = (TaskState.COMPLETE, TaskState.FAILED, TaskState.REJECTED)
@@ -75,6 +75,7 @@ def _losses(history: History) -> Iterator[Impact]:
 
 def _outages(history: History) -> Iterator[Impact]:
     format_time = format_rough if is_long(history) else format_length
+    measured = Period(0, history.entries.failures_ended_at or FOREVER)  # as for the uptime, without the last repairs
     for name, downtime in history.downtime.items():
         work = work_at_end(history, name)
         if work.ending is Ending.FINISHED:
@@ -84,7 +85,7 @@ def _outages(history: History) -> Iterator[Impact]:
             seen = history.unreachable[name]
             if format_time(seen.total_down) != format_time(downtime.total_down):
                 kind, periods = Kind.UNREACHABLE, list(seen.down_periods)
-        if periods:
+        if periods := list(clip_periods(periods, measured)):
             total = sum(period.length for period in periods)
             length = format_time(total)
             time = f"{len(periods)} times, for {length} in all" if len(periods) > 1 else f"for {length}"

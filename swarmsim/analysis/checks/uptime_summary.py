@@ -15,7 +15,15 @@ from ..history.outage_records import OutageRecord, outage_records
 from ..history.paths import service_down
 from ..history.reasons import Reason
 from ..history.step_function import FOREVER, Period
-from ..history.uptime import LEADER, Subject, Uptime, count_starts_without_data, format_uptime, services_of
+from ..history.uptime import (
+    LEADER,
+    Subject,
+    Uptime,
+    count_starts_without_data,
+    down_periods,
+    format_uptime,
+    services_of,
+)
 
 #: Has parentheses, because a service may be named `leader`.
 LEADER_LABEL = "(leader)"
@@ -112,7 +120,7 @@ def describe_uptime(history: History, subject: Subject, with_degraded: bool = Tr
     if uptime.down:
         state = "no leader" if subject == LEADER else "down"
         parts.append(f"{state} {count_of(len(uptime.down_periods), 'time')}, {format_rough(uptime.down)} in total")
-    if uptime.ends_down:
+    if uptime.ends_down and down_periods(history, subject)[-1].until >= history.end:
         parts.append("not recovered")
     if starts := count_starts_without_data(history, subject):
         parts.append(f"{count_of(starts, 'start')} without data")

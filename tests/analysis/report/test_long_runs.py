@@ -10,6 +10,8 @@ from matplotlib.colors import to_rgb
 from matplotlib.image import imread
 
 import swarmsim
+from swarmsim.analysis.checks.impact import Kind, describe_impact
+from swarmsim.analysis.checks.uptime_summary import describe_uptime
 from swarmsim.analysis.plots import status
 from swarmsim.analysis.plots.sweep import Dimension
 from swarmsim.analysis.plots.yearly_downtime import Bar, downtime_figure
@@ -86,6 +88,18 @@ def test_a_service_that_never_starts_has_no_good_uptime():
     result = run(services={"web": nowhere}, timeline=[], duration="6h")
     assert not result.uptime["web"]
     assert ", and not recovered · no node could take a replica" in report(result)
+
+
+@pytest.mark.parametrize(("condition", "recovers"), [("any", True), ("none", False)])
+def test_an_outage_counts_until_the_duration_and_may_end_with_a_later_repair(condition, recovers):
+    deploy = {"placement": {"constraints": ["node.hostname == w1"]}, "restart_policy": {"condition": condition}}
+    timeline = [{"at": "21h30m", "crash": "w1", "mtbf": "1s", "for": "10h"}]
+
+    result = run(services={"web": {"image": "web:1", "deploy": deploy}}, timeline=timeline, duration="1d")
+
+    assert ("not recovered" not in describe_uptime(result.history, "web")) is recovers
+    [down] = [impact.size for impact in describe_impact(result.history) if impact.kind is Kind.DOWN]
+    assert down / 1e6 == pytest.approx(2.5 * 3600, abs=10)
 
 
 @pytest.mark.parametrize(
