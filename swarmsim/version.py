@@ -1,3 +1,3 @@
 """The version of swarmsim, in a module that every layer may import. pyproject.toml reads it from here."""
 
-__version__ = "0.14.0.dev0"
+__version__ = "0.14.0"
