@@ -5,6 +5,9 @@ from typing import Any, NamedTuple, Self
 
 from swarmsim.api.values import Micros
 
+#: The advice for a node that cannot return by itself.
+REJOIN = "Run `docker swarm leave --force` on the node, demote it if it is a manager, remove it, and join it again."
+
 
 class HarmKind(Enum):
     """A row has the kind of the violation, and the name of the `impact.Kind` that its sentence states, if any."""

@@ -10,7 +10,7 @@ from swarmsim.trace.events import ContainerExited, FaultStarted, OutOfMemory
 from swarmsim.trace.routes import VIRTUAL_IP_ADVICE, Obstacle
 from ..checks import FAIL, UNKNOWN
 from ..checks.expectations.cause_texts import describe_stalled_leader, shorten_error
-from ..checks.harms import Harm, HarmKind
+from ..checks.harms import REJOIN, Harm, HarmKind
 from ..history import History, View
 from ..history.crash_loops import MAX_LOOP_GAP
 from ..history.endings import exits_as_meant, work_at_end
@@ -19,7 +19,6 @@ from ..history.missing import describe_missing, shortfall
 from ..history.reasons import ON_A_LOST_NODE, UNDER_WAY, Reason, Status
 from ..history.settings import restart_limit
 from ..history.step_function import FOREVER, Period
-from ..invariants.limitations.nodes import REJOIN
 from ..invariants.result import FinishedRun
 from .collect import convergence_verdict
 

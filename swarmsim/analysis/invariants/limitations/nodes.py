@@ -9,6 +9,7 @@ from collections.abc import Callable, Collection
 from itertools import pairwise
 
 from swarmsim.analysis.checks.convergence import roles, slots
+from swarmsim.analysis.checks.harms import REJOIN
 from swarmsim.analysis.checks.violation import Violation
 from swarmsim.api.states import NodeRole, NodeState
 from swarmsim.api.values import Micros
@@ -296,7 +297,6 @@ def _demotion_is_blocked(problem: Violation, run: RunSnapshot) -> bool:
 
 
 _RECOVER = "run `docker swarm init --force-new-cluster` on the running manager with the newest state"
-REJOIN = "Run `docker swarm leave --force` on the node, demote it if it is a manager, remove it, and join it again."
 
 LIMITATIONS = (
     Limitation(
