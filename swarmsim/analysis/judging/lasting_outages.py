@@ -53,13 +53,13 @@ def stalled_leader(result: FinishedRun) -> Iterator[Harm]:
 
 
 def nodes_that_stay_down(result: FinishedRun) -> Iterator[Harm]:
-    """Report a node that is on again, but that only an operator can bring back into the swarm."""
+    """Report a node that is on, but that only an operator can bring back into the swarm."""
     history, nodes = result.history, result.cluster.nodes
     shut_out = [name for name, node in nodes.items() if node.is_locked or node.has_expired(history.end)]
     for name in shut_out:
         node, listed = nodes[name], history.nodes.by_name[name].state
-        is_absent = node.host.up and listed.now is not None and (node.has_given_up or listed.now is not NodeState.READY)
-        if is_absent and name not in history.partitions.now.cut_off and convergence_verdict(result).state is not FAIL:
+        is_out = node.has_given_up or (listed.now is not NodeState.READY and name not in history.partitions.now.cut_off)
+        if node.host.up and listed.now is not None and is_out and convergence_verdict(result).state is not FAIL:
             fact = f"{name} is on, but stays {'locked' if node.is_locked else 'out, as its certificate has expired'}"
             advice = "Unlock it" if node.is_locked else REJOIN.removesuffix(".")
             yield Harm(HarmKind.NODE, "", fact, listed.times[-1], advice=advice, other=name)

@@ -458,6 +458,8 @@ REBOOT = {"at": "10s", "crash": "m2", "for": "10s"}
         (EXPIRING, [{"at": "10s", "partition": "m2", "for": "3h"}], "FAIL"),
         (EXPIRING, [{"at": "10s", "partition": "m2", "for": "10m"}], "PASS"),
         (EXPIRING | {"duration": "3h"}, [{"at": "10s", "partition": "m2"}], "PASS"),
+        (LOCKED, [REBOOT, {"at": "60s", "partition": "m2"}], "FAIL"),
+        (LOCKED | {"duration": "100s"}, [REBOOT, {"at": "60s", "partition": "m2", "for": "1m"}], "FAIL"),
         (LOCKED | {"duration": "22s"}, [REBOOT], "FAIL"),
         (LOCKED, [REBOOT, {"at": "40s", "demote": "m2"}, {"at": "80s", "remove_node": "m2"}], "PASS"),
     ],
