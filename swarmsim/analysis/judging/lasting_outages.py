@@ -58,11 +58,12 @@ def nodes_that_stay_down(result: FinishedRun) -> Iterator[Harm]:
     shut_out = [name for name, node in nodes.items() if node.is_locked or node.has_expired(history.end)]
     for name in shut_out:
         node, listed = nodes[name], history.nodes.by_name[name].state
-        is_out = node.has_given_up or (listed.now is not NodeState.READY and name not in history.partitions.now.cut_off)
+        is_out = node.has_given_up or listed.now is not NodeState.READY
         if node.host.up and listed.now is not None and is_out and convergence_verdict(result).state is not FAIL:
             fact = f"{name} is on, but stays {'locked' if node.is_locked else 'out, as its certificate has expired'}"
             advice = "Unlock it" if node.is_locked else REJOIN.removesuffix(".")
-            yield Harm(HarmKind.NODE, "", fact, listed.times[-1], advice=advice, other=name)
+            since = history.end if listed.now is NodeState.READY else listed.times[-1]
+            yield Harm(HarmKind.NODE, "", fact, since, advice=advice, other=name)
 
 
 def doubt_from_faults(history: History, seqs: Iterable[int]) -> str:

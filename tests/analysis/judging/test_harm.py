@@ -457,7 +457,9 @@ REBOOT = {"at": "10s", "crash": "m2", "for": "10s"}
         (EXPIRING, [REBOOT], "PASS"),
         (EXPIRING, [{"at": "10s", "partition": "m2", "for": "3h"}], "FAIL"),
         (EXPIRING, [{"at": "10s", "partition": "m2", "for": "10m"}], "PASS"),
-        (EXPIRING | {"duration": "3h"}, [{"at": "10s", "partition": "m2"}], "PASS"),
+        (EXPIRING | {"duration": "3h"}, [{"at": "10s", "partition": "m2"}], "FAIL"),
+        (EXPIRING | {"duration": "3h"}, [{"at": "10s", "partition": "m2", "for": "4h"}], "FAIL"),
+        (EXPIRING | {"duration": "10m"}, [{"at": "10s", "partition": "m2"}], "PASS"),
         (LOCKED, [REBOOT, {"at": "60s", "partition": "m2"}], "FAIL"),
         (LOCKED | {"duration": "100s"}, [REBOOT, {"at": "60s", "partition": "m2", "for": "1m"}], "FAIL"),
         (LOCKED | {"duration": "22s"}, [REBOOT], "FAIL"),
@@ -469,3 +471,4 @@ def test_a_node_that_is_on_but_cannot_return_is_harm(keys: Keys, timeline: list[
 
     assert result.state == state
     assert harm_of(result) == [("node-stays-down", "")] * (state == "FAIL")
+    assert all(harm.at >= 10_000_000 for harm in result.harms)  # not before the first fault
