@@ -24,6 +24,7 @@ from typing import TYPE_CHECKING, Any
 import simpy
 
 from swarmsim.analysis.checks import FailingContainers
+from swarmsim.analysis.checks.convergence.bound import BASE_BOUND
 from swarmsim.api.states import UPDATE_IN_PROGRESS, NodeState
 from swarmsim.api.values import TEN_YEARS, Micros, format_duration
 from swarmsim.scenario.language.expectation import Expectation
@@ -215,11 +216,13 @@ class RunWatcher:
         return max(quiet_until, self._earliest_end())
 
     def _convergence_deadline(self) -> Micros | None:
-        """Return when to stop waiting for convergence, or None while entries are under way or nothing is awaited."""
+        """Return the earliest time to give up on convergence, or None while entries run or nothing is awaited."""
         if self._has_entries_under_way():
             return None
         if self.converged_since is not None and not self._has_waiting_entries():
             return None
+        if self.env.now < self.bound.last_disturbance + BASE_BOUND:
+            return self.bound.last_disturbance + BASE_BOUND  # no bound is shorter, and `total` visits every service
         bound = max([self.bound.total, *(e.bound or 0 for e in self.scenario.expect)])
         deadline = self.bound.last_disturbance + bound + 1
         if self._awaits_node_view and self._has_waiting_entries():

@@ -5,6 +5,7 @@ from typing import Any
 import pytest
 
 import swarmsim
+from swarmsim.analysis.checks import ConvergenceBound
 from swarmsim.scenario.loader import Scenario
 
 SECOND = 1_000_000
@@ -83,3 +84,15 @@ def test_a_run_that_cannot_converge_gives_a_service_the_bound_again_once_its_nee
     bound = simulation._watch.bound
     listens_at = result.history.services.by_name["db"].started[0] + 8 * SECOND
     assert result.ended_at == (listens_at if is_needed else bound.last_disturbance) + bound.total + 1
+
+
+def test_the_bound_is_not_added_up_again_for_each_service_that_starts(monkeypatch: pytest.MonkeyPatch) -> None:
+    parts, calls = ConvergenceBound.parts, []
+    monkeypatch.setattr(ConvergenceBound, "parts", lambda bound: calls.append(bound) or parts(bound))
+
+    def count(services: int) -> int:
+        calls.clear()
+        assert run(services={f"web{i}": {"image": "web:1"} for i in range(services)}).passed
+        return len(calls)
+
+    assert count(20) == count(2)

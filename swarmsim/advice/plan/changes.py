@@ -80,6 +80,7 @@ def has_manual_image(spec: ServiceSpec) -> bool:
 def compare(running: RunningService, sent: ServiceSpec, excluded_nodes: Sequence[str]) -> ServiceChange:
     """Compare a running service with its new spec, whose constraints rule out its tasks on `excluded_nodes`."""
     changed = differences(running.spec, sent)
+    manual_keys = tuple(_manual_keys(running, sent, changed))
     outdated, hidden = _outdated_task(running, sent)
     reason = ""
     if isinstance(sent.mode, ReplicatedJob | GlobalJob):
@@ -104,7 +105,7 @@ def compare(running: RunningService, sent: ServiceSpec, excluded_nodes: Sequence
         action, reason, outdated = Action.UPDATED, "", None
     else:
         action, reason, outdated = Action.UNCHANGED, "", None
-    return ServiceChange(sent.name, action, tuple(changed), tuple(_manual_keys(running, sent)), reason, outdated)
+    return ServiceChange(sent.name, action, tuple(changed), manual_keys, reason, outdated)
 
 
 def changes_endpoint(running: RunningService, sent: ServiceSpec) -> bool:
@@ -123,15 +124,14 @@ def _outdated_task(running: RunningService, sent: ServiceSpec) -> tuple[TaskSpec
     return None, []
 
 
-def _manual_keys(running: RunningService, sent: ServiceSpec) -> Iterator[Key]:
+def _manual_keys(running: RunningService, sent: ServiceSpec, changed: Sequence[Difference]) -> Iterator[Key]:
     """Yield the keys that the deploy sets back to what they were before the service's last update.
 
     Docker does not record who made an update. One that changed the image's label was a deploy.
     """
     spec, previous = running.spec, running.previous
-    changed = [difference.key for difference in differences(spec, sent)]
     reverted: list[Key] = [("image",)] if has_manual_image(spec) else []
     if previous is not None and previous.labels.get(IMAGE_LABEL) == spec.labels.get(IMAGE_LABEL):
         last_update = {difference.key for difference in differences(previous, spec)}
         reverted += last_update - {difference.key for difference in differences(previous, sent)}
-    yield from (key for key in changed if key in reverted)
+    yield from (difference.key for difference in changed if difference.key in reverted)
