@@ -14,7 +14,7 @@ from functools import lru_cache
 from typing import Any, TypeGuard
 
 from swarmsim.errors import SwarmsimError
-from swarmsim.text import truncate
+from swarmsim.text import describe_value, truncate
 
 Micros = int
 #: A duration as a Python caller gives it, such as `"30s"` or `timedelta(seconds=30)`.
@@ -63,7 +63,7 @@ def parse_any_duration(text: Any) -> Micros:
     if is_number(text):
         raise ValueError(f"`{text}` has no unit; write {_with_unit(str(text))}")
     if not isinstance(text, str):
-        raise ValueError(f"{_describe(text)} is not a valid duration; for example, write 30s")
+        raise ValueError(f"{describe_value(text)} is not a valid duration; for example, write 30s")
     return _parse_text(text)
 
 
@@ -221,16 +221,6 @@ def _total(parts: list[tuple[str, str]]) -> Fraction:
 def _with_unit(number: str) -> str:
     number = number.lstrip("-")
     return f"{number}s" if _NUMBER.fullmatch(number) and len(number) < 16 else "for instance 30s"
-
-
-def _describe(value: Any) -> str:
-    if value is None:
-        return "nothing"
-    if isinstance(value, bool):
-        return f"`{str(value).lower()}`"
-    if isinstance(value, dict):
-        return "a mapping"
-    return "a list" if isinstance(value, list) else f"`{value}`"
 
 
 def is_integer(value: object) -> TypeGuard[int]:
